@@ -51,7 +51,7 @@ spec:
               podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: verdict}}}
       containers:
         - name: verdict
-          image: registry.example/verdict:0.8.0
+          image: registry.example/verdict:0.9.0
           env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
           ports: [{name: https, containerPort: 8443}, {name: peer, containerPort: 9443}]
           resources: {requests: {cpu: 250m, memory: 2Gi}}

@@ -23,7 +23,9 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     package static let seven = FeatureLevel(7)
     /// Release 0.8: nothing goes wrong in silence.
     package static let eight = FeatureLevel(8)
-    package static let newest = eight
+    /// Release 0.9: whoever follows the manual is safe.
+    package static let nine = FeatureLevel(9)
+    package static let newest = nine
 
     package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
     package var description: String { "\(number)" }

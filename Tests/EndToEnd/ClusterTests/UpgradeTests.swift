@@ -35,7 +35,7 @@ extension ClusterTests {
                     try cluster.command("upgrade", "finish", "--cluster", cluster.clusterFile)
                         .status == 0
                 )
-                #expect(try formatVersion(of: identity) == 8)
+                #expect(try formatVersion(of: identity) == 9)
                 for _ in 0..<2 {
                     try old.expectRecordedResponses(cluster)
                     #expect(try Phone(cluster, "verified_1", call: "CA8").post().passes)
@@ -46,7 +46,7 @@ extension ClusterTests {
                     try cluster.start(1)
                     try cluster.awaitReady()
                 }
-                #expect(try cluster.view(of: 1).level == 8)
+                #expect(try cluster.view(of: 1).level == 9)
             }
         }
 
@@ -86,7 +86,7 @@ extension ClusterTests {
                         "/v1/cluster/upgrade",
                         at: follower,
                         token: cluster.document.tokens.operate
-                    ).text == #"{"level":8}"#
+                    ).text == #"{"level":9}"#
                 }
                 // Another node may not have applied the activation yet.
                 try cluster.begin("va_1", #""call":"CA1","#, at: follower % 3 + 1)
@@ -108,11 +108,11 @@ extension ClusterTests {
                         cluster.clusterFile
                     ).status == 0
                 )
-                #expect(try formatVersion(of: backup + "/BACKUP") == 8)
+                #expect(try formatVersion(of: backup + "/BACKUP") == 9)
                 try withCluster(nodes: 1, starts: false) { restored in
                     try old.adopt(restored)
                     try old.restore(backup, to: restored)
-                    #expect(try restored.view(of: 1).level == 8)
+                    #expect(try restored.view(of: 1).level == 9)
                     try old.expectRecordedResponses(restored, containing: "_1")
                     #expect(try Phone(restored, "va_1", call: "CA2").post().isTurnedAway)
                 }
@@ -125,9 +125,9 @@ extension ClusterTests {
                 for node in cluster.numbers {
                     let view = try cluster.view(of: node)
                     #expect(
-                        view.level == 8
+                        view.level == 9
                             && view.nodes.allSatisfy {
-                                $0.supported_level == 8 && $0.version == "0.8.0"
+                                $0.supported_level == 9 && $0.version == "0.9.0"
                             }
                     )
                 }

@@ -124,7 +124,7 @@ struct SurvivorTests {
         let log = try LogInspection(&disk, entries: 1...9999)
         #expect(UInt64(log.places.count) == survivor.last.index.number)
         #expect(!log.places.contains { $0.entry.kind == .configuration })
-        #expect(log.identity?.level == (isUpgraded ? 8 : 1))
+        #expect(log.identity?.level == (isUpgraded ? 9 : 1))
 
         let new = try LoneNode(
             on: disk,

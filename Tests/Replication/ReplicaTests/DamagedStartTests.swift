@@ -149,7 +149,7 @@ struct DamagedStartTests {
     func newer() throws {
         let cluster = try alone()
         var manifest = try Manifest.read(RunName.manifest, on: &cluster.members[0].disk).manifest
-        manifest.head[0] = 9
+        manifest.head[0] = 10
         let operation = DiskOperation.write(
             file: RunName.manifest,
             offset: 0,
@@ -160,8 +160,8 @@ struct DamagedStartTests {
         #expect(
             throws: JournalError.unsupportedVersion(
                 file: RunName.manifest,
-                found: 9,
-                supported: 8
+                found: 10,
+                supported: 9
             )
         ) { try cluster.start(0) }
         #expect(cluster.members[0].disk.files == before)

@@ -111,7 +111,7 @@ struct UpgradeTests {
         cluster.run(for: .seconds(1))
         #expect(cluster.completions[1000]?.result == .applied(.noted))
         #expect(levels(cluster) == [.newest, .newest, .newest])
-        #expect(throws: JournalError.unsupportedVersion(file: "IDENTITY", found: 8, supported: 1)) {
+        #expect(throws: JournalError.unsupportedVersion(file: "IDENTITY", found: 9, supported: 1)) {
             try restart(2, as: .first, releases, cluster)
         }
     }

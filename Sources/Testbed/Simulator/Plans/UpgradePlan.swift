@@ -34,6 +34,7 @@ struct UpgradePlan: Sendable {
         case ..<68: first = Release(level: .five, major: 0, minor: 5, patch: 0)
         case ..<74: first = Release(level: .six, major: 0, minor: 6, patch: 0)
         case ..<78: first = Release(level: .seven, major: 0, minor: 7, patch: 0)
+        case ..<81: first = Release(level: .eight, major: 0, minor: 8, patch: 0)
         default: return
         }
         guard mayRestart, random.chance(percent: 85) else {
