@@ -40,6 +40,7 @@ CREATE TABLE IF NOT EXISTS attempts (id TEXT PRIMARY KEY, subject TEXT, variable
 CREATE TABLE IF NOT EXISTS ledger (attempt TEXT PRIMARY KEY, customer TEXT, details TEXT);
 CREATE TABLE IF NOT EXISTS reviews (attempt TEXT, type TEXT, PRIMARY KEY (attempt, type));
 CREATE TABLE IF NOT EXISTS cursors (stream TEXT PRIMARY KEY, origin TEXT, sequence INTEGER);
+CREATE TABLE IF NOT EXISTS id_key (fingerprint TEXT);
 """
 
 app = Flask(__name__)
@@ -63,10 +64,30 @@ def find(attempt: str) -> Any:
         return db.execute("SELECT * FROM attempts WHERE id = ?", (attempt,)).fetchone()
 
 
+def check_id_key() -> None:
+    """Binds the database to its first key. Workers with different keys would give one request two attempts."""
+    fingerprint = attempt_id("key", ID_KEY, "the key's fingerprint")
+    with transaction() as db:
+        db.execute("INSERT INTO id_key SELECT ? WHERE NOT EXISTS (SELECT * FROM id_key)", (fingerprint,))
+        if db.execute("SELECT fingerprint FROM id_key").fetchone()[0] != fingerprint:
+            sys.exit(
+                f"{DATABASE} was used with another ATTEMPT_ID_KEY, so a payment could be booked twice. "
+                "Set ATTEMPT_ID_KEY to its former value, or to the former BACKEND_TOKEN if it was not set."
+            )
+    if ID_KEY == API_TOKEN:
+        app.logger.warning("BACKEND_TOKEN doubles as ATTEMPT_ID_KEY. Set the key to that value, and replace the token.")
+
+
 def payment_attempt(payment: str) -> str:
-    """The keyed hash keeps others from guessing the ID. A payment from before it was added keeps its plain one."""
+    """The keyed hash keeps others from guessing the ID. A stored payment keeps its ID, from an earlier key or none."""
     plain = f"pay-{payment}"
-    return plain if find(plain) else attempt_id(plain, ID_KEY, payment)
+    keyed = attempt_id(plain, ID_KEY, payment)
+    # The range lets SQLite use its index.
+    select = "SELECT id FROM attempts WHERE id BETWEEN ? AND ? AND length(id) = ?"
+    with transaction() as db:
+        under_any_key = db.execute(select, (f"{plain}-0", f"{plain}-g", len(keyed))).fetchone()
+    stored = find(plain) or find(keyed) or under_any_key
+    return stored["id"] if stored else keyed
 
 
 def open_attempt(attempt: str, subject: str, variables: dict[str, str], **members: object) -> Any:
@@ -194,12 +215,22 @@ def welcome() -> Response:
     return twiml(f'<Gather action="/ivr/customer">{prompt}</Gather><Redirect>/ivr/agent</Redirect>')
 
 
+def customer_id(digits: str) -> str:
+    """Returns the record's own ID. Verdict locks each spelling of a subject apart, so 01001 would get new guesses.
+
+    Accept every spelling that your checker does. An unknown number has one spelling too, so that it locks alike.
+    """
+    records = {int(customer): customer for customer in PHONES}
+    return records.get(int(digits), str(int(digits)))
+
+
 @app.post("/ivr/customer")
 def identify() -> Response:
     """Asks for the PIN of an unknown customer too, so that a caller cannot find out who has an account."""
-    call, customer = request.form["CallSid"], request.form.get("Digits", "")
-    if not re.fullmatch(r"[0-9]{1,12}", customer):
+    call, digits = request.form["CallSid"], request.form.get("Digits", "")
+    if not re.fullmatch(r"[0-9]{1,12}", digits):
         return agent()
+    customer = customer_id(digits)
     targets = {"verified": f"{ORIGIN}/ivr/account", "rejected": f"{ORIGIN}/ivr/agent"}
     try:
         # The attempt's ID comes from the call's, so Twilio's retry opens no second one.
@@ -346,5 +377,6 @@ def consume(stream: str, record: Callable[[sqlite3.Connection, dict[str, Any]], 
 
 with transaction() as setup:
     setup.executescript(SCHEMA)
+check_id_key()
 threading.Thread(target=consume, args=("feed", record_outcome), daemon=True).start()
 threading.Thread(target=consume, args=("alerts", record_alert), daemon=True).start()

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Prints the examples' settings for a local cluster: eval "$(cluster/examples/local_env.py [DIR])"."""
 
-import hmac
 import json
 import re
+import secrets
 import shlex
 import sys
 from pathlib import Path
@@ -19,14 +19,19 @@ except ValueError:
     sys.exit(f"{directory}/cluster.json must be plain JSON for the examples, without comments.")
 except (OSError, IndexError):
     sys.exit(f"{directory} holds no cluster from `cluster/up --backend PORT`.")
+# Stored, so that every terminal gets the same key, and it outlasts the tokens.
+id_key = directory / f"backend-{name}.id-key"
+id_key.touch(mode=0o600)
+if not id_key.read_text():
+    id_key.write_text(secrets.token_hex(32))
 settings = {
     "VERDICT_NODES": " ".join(node["public"] for node in cluster["nodes"]),
     "VERDICT_CLUSTER": name,
+    # Only for a trial: this token can declare any outcome, and the examples need just the scopes open and dial.
     "VERDICT_OPEN_TOKEN": cluster["tokens"]["ingest"],
     "VERDICT_READ_TOKEN": cluster["tokens"]["read"],
     "TWILIO_AUTH_TOKEN": cluster["providers"]["twilio"]["secret"],
-    # Derived, so that every terminal gets the same key. In production, draw a random one.
-    "ATTEMPT_ID_KEY": hmac.digest(cluster["tokens"]["ingest"].encode(), b"attempt IDs", "sha256").hex(),
+    "ATTEMPT_ID_KEY": id_key.read_text(),
     "BACKEND_URL": backend,
     # A new cluster has a new feed, which an old cursor does not fit.
     "BACKEND_DATABASE": str(directory / f"backend-{name}.db"),

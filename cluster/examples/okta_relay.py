@@ -20,6 +20,8 @@ if not (SECRET.strip() and ID_KEY.strip()):
 app = Flask(__name__)
 app.config["MAX_CONTENT_LENGTH"] = 65536
 verdict = Verdict(os.environ["VERDICT_NODES"].split(), os.environ["VERDICT_OPEN_TOKEN"])
+if "ATTEMPT_ID_KEY" not in os.environ:
+    app.logger.warning("ATTEMPT_ID_KEY is not set, so OKTA_HOOK_SECRET can match attempts to events. Set a random key.")
 
 
 def result(status: str, attempt: str) -> ResponseReturnValue:

@@ -196,6 +196,24 @@ def pins(trial: Trial) -> str:
     return re.findall(r"--call (CA\w+)", passed)[0]
 
 
+def spellings(trial: Trial) -> None:
+    """Customer 1002 is locked. An unknown number has one subject too, or its locks would give it away."""
+    assert "An agent will help you" in trial.twilio("/ivr/customer", CallSid="CAlocked", Digits="01002")[1]
+    for digits, subject in (("001001", "1001"), ("008", "8"), ("00", "0")):
+        assert "/v1/callbacks/twilio" in trial.twilio("/ivr/customer", CallSid=f"CA{digits}", Digits=digits)[1]
+        assert trial.attempt("pin-" + trial.keyed_hash(f"CA{digits}"))["subject"] == subject
+
+
+def local_key(trial: Trial) -> None:
+    """Another terminal gets the same key, even after a token is replaced."""
+    file = Path(trial.file)
+    original = file.read_text()
+    file.write_text(original.replace(trial.environment["VERDICT_OPEN_TOKEN"], "replaced"))
+    exports = trial.run("cluster/examples/local_env.py", str(trial.directory))
+    file.write_text(original)
+    assert f"ATTEMPT_ID_KEY={trial.environment['ATTEMPT_ID_KEY']}\n" in exports
+
+
 def pin_ids(trial: Trial, call: str) -> None:
     """An attempt's ID survives erasure, and a call's ID leads to the phone number."""
     before = trial.rows("SELECT id FROM attempts")
@@ -295,6 +313,8 @@ if __name__ == "__main__":
         start(trial)
         payments(trial)
         verified_call = pins(trial)
+        spellings(trial)
+        local_key(trial)
         pin_ids(trial, verified_call)
         proofs(trial, verified_call)
         effects(trial)

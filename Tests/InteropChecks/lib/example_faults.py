@@ -72,12 +72,40 @@ def verify(name: str, **changes: object) -> str:
     return request("GET", name)["state"]
 
 
+def start(program: str, **changes: str | None) -> subprocess.CompletedProcess[str]:
+    settings = {name: value for name, value in (os.environ | changes).items() if value is not None}
+    return subprocess.run([sys.executable, "-m", program], env=settings, capture_output=True, text=True, check=False)
+
+
 def empty_secrets() -> None:
     cases = [("backend", name) for name in ("BACKEND_TOKEN", "TWILIO_AUTH_TOKEN", "ATTEMPT_ID_KEY")]
     for program, name in (*cases, ("okta_relay", "OKTA_HOOK_SECRET"), ("okta_relay", "ATTEMPT_ID_KEY")):
-        command = [sys.executable, "-m", program]
-        done = subprocess.run(command, env=os.environ | {name: ""}, capture_output=True, text=True, check=False)
+        done = start(program, **{name: ""})
         assert done.returncode == 1 and "must not be empty" in done.stderr, done
+
+
+def replaced_token() -> None:
+    database = f"{directory}/replaced"
+    for token, key, status in (("old", None, 0), ("new", None, 1), ("old", "other", 1), ("new", "old", 0)):
+        done = start("backend", BACKEND_DATABASE=database, BACKEND_TOKEN=token, ATTEMPT_ID_KEY=key)
+        assert done.returncode == status and ("former BACKEND_TOKEN" in done.stderr) == bool(status), done
+
+
+def borrowed_key() -> None:
+    done = start("okta_relay", ATTEMPT_ID_KEY=None)
+    assert done.returncode == 0 and "ATTEMPT_ID_KEY is not set" in done.stderr, done
+
+
+def older_database() -> None:
+    """It has no fingerprint, and its first start is already under another key."""
+    assert put("paid") == "open" and verify("paid") == "verified"
+    before = rows("SELECT * FROM attempts")
+    rows("DROP TABLE IF EXISTS id_key")
+    assert start("backend", ATTEMPT_ID_KEY="other").returncode == 0
+    with mock.patch.object(backend, "ID_KEY", "other"):
+        assert put("paid") == "verified" and rows("SELECT * FROM attempts") == before
+        assert put("paid-1") == "open" and verify("paid-1") == "verified"
+        assert put("pai") == put("paid-") == "open"
 
 
 def refusals() -> None:
@@ -146,4 +174,6 @@ with tempfile.TemporaryDirectory(prefix="verdict-interop-", ignore_cleanup_error
     os.environ.update(dict.fromkeys(settings.split(), "trial"), OKTA_HOOK_SECRET="hook", ATTEMPT_ID_KEY="key")
     backend = importlib.import_module("backend")
     for case in (empty_secrets, refusals, older_ids, bookings, second_outcomes, error_pages, removed_key):
+        case()
+    for case in (replaced_token, borrowed_key, older_database):
         case()
