@@ -27,6 +27,7 @@ from cluster import NODES, Cluster, local_cluster, substitute, wait_until
 
 CODE = "48291377"
 TARGET = "https://bank.example/ok"
+SUBJECT = "ann-8472"
 USER = pwd.getpwuid(os.getuid()).pw_name
 GROUP = grp.getgrgid(os.getgid()).gr_name
 
@@ -158,6 +159,28 @@ def check_private_paths(client: Client) -> None:
         assert client.send("POST", f"/v1/{platform}/va_first?t={CODE}", {})[0] in (400, 401, 403), platform
 
 
+def check_subjects(cluster: Cluster, client: Client) -> None:
+    """A backend reads subjects and attempts here, but no token unlocks or erases them."""
+    subject, attempt = f"/v1/subjects/{SUBJECT}", "/v1/attempts/va_first"
+    headers = {"Authorization": f"Bearer {client.tokens['operate']}"}
+    client.responses.clear()
+    for path in (f"{subject}/erase", f"{subject}/unlock", f"{attempt}/erase"):
+        for spelling in (path, f"{path}/", f"{path}?a=b", f"/{path}", f"{path[:-1]}%{ord(path[-1]):x}"):
+            assert client.send("POST", spelling, headers)[0] == 404, spelling
+    assert set(client.responses) == {None}, "an operator's request reached a node"
+    for name in (SUBJECT, f"team/{SUBJECT}", "erase"):
+        assert client.call("read", "GET", f"/v1/subjects/{urllib.parse.quote(name, safe='')}")["subject"] == name
+    client.call("read", "GET", f"/v1/attempts?subject={SUBJECT}")
+    for method, part in (("POST", "dials"), ("GET", "timeline"), ("GET", "evidence")):
+        assert client.send(method, f"{attempt}/{part}", {})[0] == 401, part
+    wait_until("the requests are logged", lambda: "/evidence" in balancer_logs(cluster))
+    assert "/v1/subjects/-" in balancer_logs(cluster) and SUBJECT not in balancer_logs(cluster)
+
+
+def balancer_logs(cluster: Cluster) -> str:
+    return "".join(path.read_text() for path in cluster.directory.glob("balancer*.log"))
+
+
 def check_waiting(cluster: Cluster, tls: ssl.SSLContext) -> None:
     """A wait, long polls and a stream stay open for longer than the timeout of other requests."""
     client = Client(cluster, tls)
@@ -228,6 +251,7 @@ def main(balancer: str) -> None:
         wait_until("the balancer serves", lambda: client.send("GET", "/.well-known/jwks.json", {})[0] == 200)
         check_private_paths(client)
         client.verify("va_first")
+        check_subjects(cluster, client)
         client.connection.close()
         check_waiting(cluster, tls)
 
@@ -243,7 +267,7 @@ def main(balancer: str) -> None:
             client.enter_code("va_first")
             time.sleep(0.1)
 
-        logs = "".join(path.read_text() for path in cluster.directory.glob("balancer*.log"))
+        logs = balancer_logs(cluster)
         assert "/v1/callbacks/twilio/va_first" in logs and CODE not in logs
         if balancer == "haproxy":
             assert "Layer7 wrong status, code: 503" in logs, "HAProxy saw no node drain"
