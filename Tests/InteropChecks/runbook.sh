@@ -2,7 +2,7 @@
 # Runs every sh block of recover.md and certificates.md on three packaged hosts, as an operator who has sudo.
 # Before the first backup, the cluster goes through the changes of the other guides.
 source Tests/InteropChecks/common.bash
-need age
+need age jq
 source Tests/InteropChecks/lib/packaged_hosts.bash
 
 cluster=prod
@@ -111,13 +111,16 @@ last_success() { on 1 'cat /var/lib/prometheus/node-exporter/*.prom' | sed -n 's
 # imitate PROGRAM COMMANDS: the job finds this program before the real one.
 imitate() { printf '#!/bin/bash\n%s\n' "$2" >"/usr/local/bin/$1" && chmod 755 "/usr/local/bin/$1"; }
 on admin "$(block recover 'Encrypt a backup')"
-send 1 backup.pub prod/{ca.pem,cluster.json}
+on admin "$(block recover 'Schedule backups')"
+send 1 backup-host/{backup.pub,ca.pem,cluster.json}
 imitate age false
-fails on 1 "$(block recover 'Schedule backups')"
+fails on 1 "$(block recover 'Schedule backups' 2)"
 same "$(last_success)" 0
 rm /usr/local/bin/age
-on 1 "$(block recover 'Schedule backups')"
+on 1 "$(block recover 'Schedule backups' 2)"
 test "$(last_success)" -gt 0
+for copy in 1/home /etc/verdict-backup; do same "$(jq -c '.tokens | keys' $copy/cluster.json)" '["operate"]'; done
+same "$(stat -c %a 1/home/cluster.json)" 600
 
 echo "== A failed run changes nothing, and leaves no plain copy"
 first=$(echo $backups/*.age)
@@ -204,7 +207,7 @@ is_restored 1 2 3
 on admin "$(block recover 'Switch the traffic')"
 fails cli attempt timeline va_late
 send 1 second/ca.pem
-on 1 "$(block recover 'Schedule backups')"
+on 1 "$(block recover 'Schedule backups' 2)"
 
 echo "== No block was left out"
 for page in recover certificates; do
