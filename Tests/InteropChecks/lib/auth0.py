@@ -6,20 +6,30 @@ import re
 import signal
 import socket
 import subprocess
+from pathlib import Path
 
-from cluster import NODES, Cluster, local_cluster, wait_until
+from cluster import NODES, Cluster, local_cluster, substitute, wait_until
 
 # Eight digits, so that no timestamp or hash contains a code by chance.
 CODE, NEXT_CODE = "07531642", "86420975"
 USER, NUMBER, KEY = "auth0|ann", "+12025550103", "key for attempt IDs"
 AUTH0_LIMIT_SECONDS = 20
+TOKEN = "token-of-the-identity-provider"
 
 
-def execute(cluster: Cluster, **changes: str | None) -> str:
+def follow_guide(cluster: Cluster) -> None:
+    guide = Path("docs/connect/identity-providers.md").read_text()
+    flow, clients = re.findall(r"```json5\n(.*?)```", guide, re.DOTALL)
+    cluster.configure({'otp: { kind: "speak" },': flow})
+    secrets = substitute(cluster.secrets, {"digest_key:": clients.replace("…", TOKEN) + "digest_key:"})
+    (cluster.directory / "secrets.json5").write_text(secrets)
+
+
+def execute(cluster: Cluster, user: str = USER, **changes: str | None) -> str:
     """Returns what Auth0 would log. A change in capitals is to a secret, and None removes the member."""
     members = {
         "VERDICT_NODES": " ".join(node["public"] for node in cluster.file["nodes"]),
-        "VERDICT_OPEN_TOKEN": cluster.file["tokens"]["ingest"],
+        "VERDICT_OPEN_TOKEN": TOKEN,
         "ATTEMPT_ID_KEY": KEY,
         "delivery_method": "voice",
         "message_type": "otp_verify",
@@ -28,7 +38,7 @@ def execute(cluster: Cluster, **changes: str | None) -> str:
         "as_voice": f"Your code is {CODE}.",
         "locale": "fr_CA",
     } | changes
-    event = {"user": {"user_id": USER}, "secrets": {}, "notification": {}}
+    event = {"user": {"user_id": user} if user else {}, "secrets": {}, "notification": {}}
     for name, value in members.items():
         if value is not None:
             event["secrets" if name.isupper() else "notification"][name] = value
@@ -74,11 +84,19 @@ def bad_input(cluster: Cluster) -> None:
         ({"delivery_method": "text"}, "only voice"),
         ({"message_type": "blocked_account", "code": None}, "blocked_account message has no code"),
         ({"code": CODE + "x"}, "invalid-request in challenge.digits"),
+        ({"user": ""}, "in subject"),
         ({"recipient": None}, "invalid-request in dial.to"),
         ({"recipient": "+447700900123"}, "destination-not-allowed"),
     ):
         logged = execute(cluster, **changes)
         assert logged.startswith("drop: ") and reason in logged, changes
+
+
+def chosen_numbers(cluster: Cluster) -> None:
+    """One user cannot ring number after number. The carrier refuses these, so the phone stays free."""
+    for turn in range(6):
+        logged = execute(cluster, "auth0|bob", recipient=f"+1500555000{turn % 4 + 1}", code=f"1357924{turn}")
+        assert ("has opened" if turn < 5 else "attempt-limit") in logged, logged
 
 
 def retries(cluster: Cluster) -> None:
@@ -111,12 +129,13 @@ def logs(cluster: Cluster) -> None:
     for name in ("action", *(f"node-{node}" for node in NODES)):
         text = (cluster.directory / f"{name}.log").read_text()
         assert text and not has_code(text, CODE) and not has_code(text, NEXT_CODE), name
-        assert not any(secret in text for secret in (NUMBER, KEY, cluster.file["tokens"]["ingest"])), name
+        assert not any(secret in text for secret in (NUMBER, KEY, TOKEN)), name
 
 
 with local_cluster() as trial:
+    follow_guide(trial)
     trial.start(*NODES)
-    trial.run("phone", trial.binary, "phone", "--keys", "1", "--cluster", trial.directory / "cluster.json")
+    trial.run("phone", trial.binary, "phone", "--keys", "drawn", "--cluster", trial.directory / "cluster.json")
     wait_until("the phone listens", lambda: socket.create_connection(("127.0.0.1", trial.port)).close() or True)
-    for case in (bad_input, retries, outages, logs):
+    for case in (bad_input, chosen_numbers, retries, outages, logs):
         case(trial)
