@@ -34,9 +34,9 @@ class Reader:
         assert done.returncode == 0, (done.returncode, done.stdout, done.stderr)
         return done.stdout
 
-    def follow_guide(self) -> None:
-        ports = {"--fresh": f"--fresh --base-port {self.base}", ":810$((": f":$(({self.base} + "}
-        page = substitute(GUIDE.read_text(), ports)
+    def follow(self, text: str, ports: dict[str, str]) -> None:
+        """Runs the sh blocks in one shell. Each must print the text block after it, or else nothing."""
+        page = substitute(text, ports | {"--fresh": f"--fresh --base-port {self.base}"})
         blocks = re.findall(r"```sh\n(.*?)```\n(?:\n```text\n(.*?)```)?", page, re.DOTALL)
         outputs = self.run(f"echo {MARKER}\n".join(commands for commands, _ in blocks)).split(f"{MARKER}\n")
         for (commands, expected), output in zip(blocks, outputs, strict=True):
@@ -76,7 +76,7 @@ def guide() -> None:
     with tempfile.TemporaryDirectory(prefix="verdict-interop-") as directory:
         reader = Reader(Path(directory))
         try:
-            reader.follow_guide()
+            reader.follow(GUIDE.read_text(), {":810$((": f":$(({reader.base} + "})
             reader.has_one_outcome_and_one_dispute()
             wait_until("the dispute is counted once", lambda: reader.counted() == 1)
             for stop in ("for node in 1 2 3; do cluster/kill $node; done", "cluster/down"):
