@@ -154,6 +154,25 @@ struct WebhookReloadTests {
         }
     }
 
+    @Test("another team's waiting outcomes do not make a paused webhook critical after a reload")
+    func paused() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            let follower = try cluster.addFreshFlow(isListed: false)
+            for number in 1...12 {
+                try cluster.decide("new_\(number)", flow: "fresh", at: follower)
+            }
+            #expect(cluster.posted().isEmpty)
+            try cluster.operate("/v1/webhooks/crm/pause")
+            for node in cluster.numbers { try cluster.reload(node) }
+            #expect(
+                try cluster.findings().map { "\($0.severity) \($0.code)" } == [
+                    "warning webhook_paused"
+                ]
+            )
+        }
+    }
+
     @Test("the last outcomes of another team's retired flow do not wait")
     func retired() throws {
         try withCluster(starts: false) { cluster in

@@ -86,7 +86,8 @@ extension ClusterFacts.Webhook {
         }
         for retry in status.state?.retries ?? [] {
             if retry.awaitsReload {
-                awaitingReload += 1
+                // Nothing is judged during a pause, so a reload would not help.
+                if !isPaused { awaitingReload += 1 }
             } else if retry.tries > 0 {
                 retries += 1
             } else {

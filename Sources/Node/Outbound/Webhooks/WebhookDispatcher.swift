@@ -188,10 +188,10 @@ package struct WebhookDispatcher {
         let time = WallTime(milliseconds: logTime.milliseconds)
         var current = takeSession(in: replica.raft.currentTerm, over: committed, now, time)
         current.clock = (now, time.milliseconds)
-        current.follow(settingsReadAt: flows.readAt)
         if isUnreachable { current.pace.noteOutage() }
         var deliveries: [Delivery] = []
         if !committed.isPaused, !current.isGone, !(isUnreachable && replica.isOutranked) {
+            current.follow(settingsReadAt: flows.readAt)
             let end = min(committed.cursor + window, replica.machine.feed(stream).count)
             if current.lastWasRetry {
                 sendNew(&current, &replica, flows, now, upTo: end, into: &deliveries)
