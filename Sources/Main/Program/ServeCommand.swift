@@ -69,7 +69,7 @@ enum CheckConfigCommand {
                 "carrier  \(carrier.name) (\(carrier.provider) at \(carrier.origin), from \(carrier.from))"
             )
         }
-        var notes = configuration.flows.flatMap(\.notes)
+        var notes = configuration.flows.flatMap(\.notes) + configuration.notesOnGuesses
         if others.contains("asterisk") {
             notes += configuration.flows.flatMap(VoiceWarnings.notesForAsterisk)
         }

@@ -60,6 +60,7 @@ package final class FrontEnd {
     package func reload(_ configuration: NodeConfiguration, _ secrets: Secrets) {
         access.use(secrets)
         queries.readers.wakeLimited()
+        queries.flows = configuration.flows
         calls.checkers.use(configuration)
         reader = OperationReader(configuration, secrets, metrics, host.log, random: host.random)
         renderer = ResponseRenderer(configuration, secrets, metrics)

@@ -29,6 +29,10 @@ extension OpenAttempt {
                 variables[index].warning = nil
             }
         }
+        if !rules.limitsLocks {
+            guessLimit.maxLocks = 0
+            flowLimits.guessLimit?.maxLocks = 0
+        }
         if !rules.limitsDialQueue { dial?.terms.queue = nil }
         if !rules.warnsOfOpens { stated.remove(.missingFlow) }
         if !rules.sparesKeyedCodes { stated.remove(.fraudKeyInSpokenCode) }

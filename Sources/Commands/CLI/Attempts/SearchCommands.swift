@@ -66,9 +66,11 @@ package enum SearchCommands {
         let before = try? client.send(.subject(name)).decoded()
         let reply = try client.send(.unlock(name))
         if reply.isSuccess, before?.locked == false {
-            Terminal.error(
-                "note: nothing was locked; a subject must match exactly, also in upper and lower case"
-            )
+            let reason =
+                before?.attempt_limits == nil
+                ? "a subject must match exactly, also in upper and lower case"
+                : "an unlock does not reset max_attempts"
+            Terminal.error("note: nothing was locked; \(reason)")
         }
         return try AttemptCommands.finish(reply, arguments, show: \.table)
     }
@@ -101,7 +103,10 @@ extension SubjectState {
         let causes = (locks ?? []).filter { $0.flow != nil || $0.reason != "failures" }.map {
             "\n  for \($0.reason)\($0.flow.map { " in \($0)" } ?? ""), until \($0.until ?? "it is unlocked")"
         }
+        let limits = (attempt_limits ?? []).map {
+            "\nlimited   by max_attempts in \($0.flow), until \($0.until)"
+        }
         return
-            "subject   \(subject)\nfailures  \(failures)\nlocked    \(lock)\(causes.joined())"
+            "subject   \(subject)\nfailures  \(failures)\nlocked    \(lock)\(causes.joined())\(limits.joined())"
     }
 }

@@ -175,6 +175,10 @@ package struct AttemptPage: Decodable {
 
 /// A subject's failures and locks.
 package struct SubjectState: Decodable {
+    package struct AttemptLimit: Decodable {
+        package var flow: String
+        package var until: String
+    }
     package struct Lock: Decodable {
         package var reason: String
         package var flow: String?
@@ -185,6 +189,7 @@ package struct SubjectState: Decodable {
     package var locked: Bool
     package var locked_until: String?
     package var locks: [Lock]?
+    package var attempt_limits: [AttemptLimit]?
 }
 
 /// The response to an erasure.

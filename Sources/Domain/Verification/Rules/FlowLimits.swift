@@ -8,6 +8,16 @@ package struct FlowLimits: Hashable, Sendable {
         package init(count: UInt32, seconds: UInt32) {
             (self.count, self.seconds) = (count, seconds)
         }
+
+        func recent(_ opens: [LogTime], at time: LogTime) -> [LogTime] {
+            opens.filter { $0.advanced(bySeconds: seconds) > time }
+        }
+
+        /// When it has room again after these recent opens; `nil` if it has room now.
+        func fullUntil(_ recent: [LogTime], at time: LogTime) -> LogTime? {
+            guard recent.count >= count else { return nil }
+            return (recent.suffix(Int(count)).first ?? time).advanced(bySeconds: seconds)
+        }
     }
 
     package var maxAttempts: Window?
@@ -45,6 +55,11 @@ package struct GuessLimit: Hashable, Sendable {
     package var failures: UInt32
     /// 0: until an operator unlocks the subject.
     package var lockSeconds: UInt32
+    /// Of so many locks without a verification, the last ends only with an unlock; 0: no ceiling. Needs level 9.
+    package var maxLocks: UInt32 = 0
+
+    /// Whether a patient guesser is ever stopped.
+    package var hasCeiling: Bool { failures > 0 && (lockSeconds == 0 || maxLocks > 0) }
 
     package static let unlimited = GuessLimit(failures: 0, lockSeconds: 0)
 
@@ -54,14 +69,15 @@ package struct GuessLimit: Hashable, Sendable {
     }
 
     func encode(into bytes: inout [UInt8]) {
-        bytes.append(varint: UInt64(failures))
+        // Without a ceiling, these are the bytes of all earlier levels.
+        bytes.append(varint: UInt64(maxLocks) << UInt32.bitWidth | UInt64(failures))
         bytes.append(varint: UInt64(lockSeconds))
     }
 
     init(from reader: inout ByteReader) throws(CommandDecodeError) {
-        self.init(
-            failures: try reader.number("guess limit"),
-            lockSeconds: try reader.number("lock time")
-        )
+        let limits = try reader.varint()
+        failures = UInt32(truncatingIfNeeded: limits)
+        maxLocks = UInt32(limits >> UInt32.bitWidth)
+        lockSeconds = try reader.number("lock time")
     }
 }

@@ -180,6 +180,15 @@ package struct Rules: Sendable {
     package var keepsNumbersWhole: Bool { level >= .eight }
     /// The response to an open warns of a missing flow and of an ignored query.
     package var warnsOfOpens: Bool { level >= .eight }
+
+    // MARK: Level 9
+
+    /// The entry that verifies an attempt is told that it has passed, even if it names no call.
+    package var marksTypedEntries: Bool { level >= .nine }
+    /// A guess limit can say after how many timed locks only an operator ends the lock.
+    package var limitsLocks: Bool { level >= .nine }
+    /// The response to an open warns of a target that already has a proof.
+    package var warnsOfOldProofs: Bool { level >= .nine }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

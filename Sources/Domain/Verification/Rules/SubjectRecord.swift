@@ -19,7 +19,7 @@ package struct SubjectView: Hashable, Sendable {
     package var failures: UInt32 = 0
     /// Those of them whose flow is known, in the order in which the flows were first counted.
     package var flowFailures: [(flow: String, count: UInt32)] {
-        counts.map { ($0.flow, $0.failures) }
+        counts.filter { $0.failures > 0 }.map { ($0.flow, $0.failures) }
     }
     package var locks: [SubjectLock] = []
     /// The start of the chain of its attempts.
@@ -31,6 +31,16 @@ package struct SubjectView: Hashable, Sendable {
     package var isLocked: Bool { !locks.isEmpty }
     /// Set if all locks end by themselves.
     package var lockedUntil: LogTime? { locks.longest?.endsAt }
+
+    /// Until when a flow with this `max_attempts` refuses the subject; `nil` if it has room.
+    package func refusedUntil(in flow: String, by window: FlowLimits.Window, at time: LogTime)
+        -> LogTime?
+    {
+        window.fullUntil(
+            window.recent(counts.first { $0.flow == flow }?.opens ?? [], at: time),
+            at: time
+        )
+    }
 }
 
 extension [SubjectLock] {
@@ -54,16 +64,36 @@ struct SubjectRecord: Equatable {
         var checks: [LogTime] = []
         /// Requests to the checker that have had no verdict, open ones included; needs level 4.
         var unjudged: UInt32 = 0
+        /// The locks that have run out since its last verification; counted only under a ceiling.
+        var endedLocks: UInt32 = 0
 
         var tally: Tally {
-            Tally(failures: Int(failures), unjudged: Int(unjudged), openChecks: checks.count)
+            Tally(
+                failures: Int(failures),
+                unjudged: Int(unjudged),
+                openChecks: checks.count,
+                endedLocks: endedLocks
+            )
         }
-        var isInUse: Bool { failures > 0 || unjudged > 0 || !opens.isEmpty || !checks.isEmpty }
+        var isInUse: Bool {
+            failures > 0 || unjudged > 0 || endedLocks > 0 || !opens.isEmpty || !checks.isEmpty
+        }
         var lock: SubjectLock? {
             ownLimit?.lock(.failures(flow: flow), after: tally, lastAt: lastFailureAt)
         }
 
-        mutating func reset() { (failures, unjudged) = (0, 0) }
+        mutating func reset() {
+            failures = 0
+            unjudged = 0
+            endedLocks = 0
+        }
+
+        /// Each flow with a part in a shared lock remembers it, so that no other flow's verification clears it.
+        mutating func endLock(of limit: GuessLimit, after earlierLocks: UInt32) {
+            if limit.maxLocks > 0, failures > 0 || unjudged > 0 { endedLocks = earlierLocks + 1 }
+            failures = 0
+            unjudged = 0
+        }
     }
 
     var newestAttempt: AttemptID
@@ -156,16 +186,22 @@ struct SubjectRecord: Equatable {
         let isSharedOver = hasEnded(sharedLock)
         if isSharedOver { oldFailures = 0 }
         if hasEnded(fraudLock) { fraudLockEnds = nil }
-        for at in flows.indices
-        where flows[at].ownLimit == nil ? isSharedOver : hasEnded(flows[at].lock) {
-            flows[at].reset()
+        let sharedLocks = isSharedOver ? sharedTally.endedLocks : 0
+        for at in flows.indices {
+            if let own = flows[at].ownLimit {
+                if hasEnded(flows[at].lock) {
+                    flows[at].endLock(of: own, after: flows[at].endedLocks)
+                }
+            } else if isSharedOver {
+                flows[at].endLock(of: sharedLimit, after: sharedLocks)
+            }
         }
     }
 
     var view: SubjectView {
         var view = SubjectView()
         view.failures = flows.reduce(oldFailures) { $0 &+ $1.failures }
-        view.counts = flows.filter { $0.failures > 0 }
+        view.counts = flows.filter(\.isInUse)
         view.locks = ([fraudLock, sharedLock] + flows.map(\.lock)).compactMap(\.self)
         view.newestAttempt = newestAttempt
         return view
@@ -219,14 +255,8 @@ struct SubjectRecord: Equatable {
             update(flow) { $0.opens = [] }
             return nil
         }
-        let recent = (flows.first { $0.flow == flow }?.opens ?? []).filter {
-            $0.advanced(bySeconds: window.seconds) > time
-        }
-        guard recent.count < window.count else {
-            return (recent.suffix(Int(window.count)).first ?? time).advanced(
-                bySeconds: window.seconds
-            )
-        }
+        let recent = window.recent(flows.first { $0.flow == flow }?.opens ?? [], at: time)
+        if let end = window.fullUntil(recent, at: time) { return end }
         update(flow) { $0.opens = recent + [time] }
         return nil
     }
@@ -301,10 +331,12 @@ struct SubjectRecord: Equatable {
         if corrections > 0 { bytes.append(varint: UInt64(corrections)) }
         for count in flows {
             bytes.append(text: count.flow)
-            // Bit 1 is set only from level 4 on.
-            bytes.append((count.ownLimit == nil ? 0 : 1) | (count.unjudged == 0 ? 0 : 2))
+            // Bit 1 is set only from level 4 on, and bit 2 from level 9 on.
+            let countFlags: UInt8 = (count.unjudged == 0 ? 0 : 2) | (count.endedLocks == 0 ? 0 : 4)
+            bytes.append((count.ownLimit == nil ? 0 : 1) | countFlags)
             count.ownLimit?.encode(into: &bytes)
             if count.unjudged > 0 { bytes.append(varint: UInt64(count.unjudged)) }
+            if count.endedLocks > 0 { bytes.append(varint: UInt64(count.endedLocks)) }
             bytes.append(varint: UInt64(count.failures))
             bytes.append(varint: count.lastFailureAt.milliseconds)
             for times in [count.opens, count.checks] {
@@ -329,9 +361,10 @@ struct SubjectRecord: Equatable {
         while reader.remaining > 0 {
             var count = FlowCount(flow: try reader.text("flow"))
             let present = try reader.byte()
-            guard present <= 3 else { throw .invalid(field: "guess limit") }
+            guard present < 8 else { throw .invalid(field: "guess limit") }
             if present & 1 != 0 { count.ownLimit = try GuessLimit(from: &reader) }
             if present & 2 != 0 { count.unjudged = try reader.number("unjudged entries") }
+            if present & 4 != 0 { count.endedLocks = try reader.number("ended locks") }
             count.failures = try reader.number("failures")
             count.lastFailureAt = LogTime(milliseconds: try reader.varint())
             for _ in 0..<(try reader.count(ofAtLeast: 1)) {
@@ -350,11 +383,13 @@ private struct Tally {
     var failures = 0
     var unjudged = 0
     var openChecks = 0
+    var endedLocks: UInt32 = 0
 
     mutating func add(_ other: Tally) {
         failures += other.failures
         unjudged += other.unjudged
         openChecks += other.openChecks
+        endedLocks = max(endedLocks, other.endedLocks)
     }
 }
 
@@ -377,9 +412,10 @@ extension GuessLimit {
         guard failures > 0,
             tally.failures >= failures || entriesLeft(after: tally) + tally.openChecks <= 0
         else { return nil }
+        let isLast = maxLocks > 0 && tally.endedLocks >= maxLocks - 1
         return SubjectLock(
             cause,
-            endsAt: lockSeconds > 0 ? lastAt.advanced(bySeconds: lockSeconds) : nil
+            endsAt: lockSeconds > 0 && !isLast ? lastAt.advanced(bySeconds: lockSeconds) : nil
         )
     }
 }

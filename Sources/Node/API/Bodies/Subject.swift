@@ -29,7 +29,11 @@ enum Subject {
         return text
     }
 
-    static func body(_ subject: String, _ view: SubjectView) -> [UInt8] {
+    static func body(
+        _ subject: String,
+        _ view: SubjectView,
+        attemptLimits: [(flow: String, until: LogTime)]
+    ) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
         json.member("subject", subject)
@@ -49,6 +53,17 @@ enum Subject {
             json.beginObject()
             for (flow, count) in view.flowFailures { json.member(flow, count) }
             json.endObject()
+        }
+        if !attemptLimits.isEmpty {
+            json.key("attempt_limits")
+            json.beginArray()
+            for limit in attemptLimits {
+                json.beginObject()
+                json.member("flow", limit.flow)
+                json.member("until", milliseconds: limit.until.milliseconds)
+                json.endObject()
+            }
+            json.endArray()
         }
         json.endObject()
         return json.bytes

@@ -10,6 +10,8 @@ import Verification
 /// Runs searches, feeds, summaries, evidence, unlocks and erasures through their reads and commits.
 struct Queries {
     var readers: Readers
+    /// A subject's record has its opens, but only the settings say how many are allowed.
+    var flows: [FlowSettings]
     private var erasures: Erasures
     private let keys: AttemptKeys
     private let audit: AuditLog
@@ -27,6 +29,7 @@ struct Queries {
         (requestID, longestWait) = (
             configuration.unnumberedRequest, configuration.timers.requestHold
         )
+        flows = configuration.flows
         readers = Readers(configuration, connections, metrics)
         erasures = Erasures(requestID: requestID, audit: audit)
     }
@@ -200,7 +203,13 @@ struct Queries {
             if exchange.route.kind == .unlockSubject {
                 audit.subjectUnlocked(newestAttempt: view.newestAttempt, by: exchange.client?.name)
             }
-            return .respond(.json(Subject.body(subject, view)))
+            let limits = flows.compactMap { flow in
+                flow.protections.limits.maxAttempts.flatMap {
+                    view.refusedUntil(in: flow.name, by: $0, at: clocks.log)
+                }
+                .map { (flow: flow.name, until: calendar.date(of: $0)) }
+            }
+            return .respond(.json(Subject.body(subject, view, attemptLimits: limits)))
         case (.summary, .summary(let summary)):
             return .respond(.json(try SummaryBody.bytes(summary)))
         case (.evidence, .evidence(let reply)): return .respond(try EvidenceBody.response(reply))

@@ -26,6 +26,7 @@ extension NodeConfiguration {
         if guessLimit.failures != NodeConfiguration.defaultGuessLimit.failures {
             values["subjects.max_failures"] = ["\(guessLimit.failures)"]
         }
+        if guessLimit.maxLocks > 0 { values["subjects.max_locks"] = ["\(guessLimit.maxLocks)"] }
         if guessLimit.lockSeconds != NodeConfiguration.defaultGuessLimit.lockSeconds {
             values["subjects.lock_seconds"] = ["\(guessLimit.lockSeconds)"]
         }

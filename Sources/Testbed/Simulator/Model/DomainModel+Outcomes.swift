@@ -22,11 +22,19 @@ extension DomainModel {
             var heldUntil: [UInt64] = []
             /// Requests to the checker without a verdict, from level 4 on.
             var unjudged = 0
+            /// The number of the last timed lock that it had a part in, under a ceiling.
+            var lastLock: UInt32 = 0
 
             var guesses: Int { Int(failures) + unjudged }
-            var isEmpty: Bool { guesses == 0 && opens.isEmpty && heldUntil.isEmpty }
+            var isEmpty: Bool {
+                guesses == 0 && lastLock == 0 && opens.isEmpty && heldUntil.isEmpty
+            }
 
-            mutating func reset() { (failures, unjudged) = (0, 0) }
+            mutating func reset() {
+                failures = 0
+                unjudged = 0
+                lastLock = 0
+            }
         }
 
         /// The entry that made this version.
@@ -44,6 +52,14 @@ extension DomainModel {
         var newest: AttemptID?
         var isErased = false
 
+        /// Counted from 1; `nil` without a ceiling.
+        private func numberOfNextLock(of flow: String) -> UInt32? {
+            let own = counts[flow]?.ownLimit
+            guard (own ?? limit).maxLocks > 0 else { return nil }
+            let together = counts.filter { own == nil ? $1.ownLimit == nil : $0 == flow }
+            return 1 + (together.values.map(\.lastLock).max() ?? 0)
+        }
+
         private func guessLock(of flow: String) -> SubjectLock? {
             let own = counts[flow].flatMap { $0.ownLimit == nil ? nil : $0 }
             let counted = own.map { [$0] } ?? counts.values.filter { $0.ownLimit == nil }
@@ -53,10 +69,13 @@ extension DomainModel {
             guard limit.failures > 0,
                 failures >= limit.failures || finished >= 4 * Int(limit.failures)
             else { return nil }
+            let isTimed =
+                limit.lockSeconds > 0
+                && numberOfNextLock(of: flow).map { $0 < limit.maxLocks } != false
             let end = (own?.failedAt ?? failedAt) + UInt64(limit.lockSeconds) * 1000
             return SubjectLock(
                 own == nil ? .sharedFailures : .failures(flow: flow),
-                endsAt: limit.lockSeconds > 0 ? LogTime(milliseconds: end) : nil
+                endsAt: isTimed ? LogTime(milliseconds: end) : nil
             )
         }
 
@@ -77,7 +96,11 @@ extension DomainModel {
             let ended = counts.keys.filter {
                 settled.guessLock(of: $0)?.endsAt?.milliseconds ?? .max <= time
             }
-            for flow in ended { settled.counts[flow]?.reset() }
+            for (flow, count) in counts where ended.contains(flow) {
+                let number = count.guesses > 0 && !flow.isEmpty ? numberOfNextLock(of: flow) : nil
+                settled.counts[flow]?.reset()
+                settled.counts[flow]?.lastLock = number ?? count.lastLock
+            }
             return settled
         }
 

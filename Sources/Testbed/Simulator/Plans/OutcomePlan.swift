@@ -67,6 +67,11 @@ struct OutcomePlan: Sendable {
             limits.fraudLockSeconds = random.pick([0, 3, 20])
             flowLimits.append(limits)
         }
+        var ceilings = SeededRandom(seed: seed, stream: "ceilings")
+        for at in guessLimits.indices { guessLimits[at].maxLocks = ceilings.pick([0, 2, 2, 3]) }
+        for at in flowLimits.indices {
+            flowLimits[at].guessLimit?.maxLocks = ceilings.pick([0, 1, 2])
+        }
         guard random.chance(percent: 50) else { return }
         var alerts = endpoints[0]
         (alerts.name, alerts.states) = (
