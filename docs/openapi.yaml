@@ -1899,7 +1899,7 @@ components:
         dial_extension: { type: string, description: One asterisk for each character of the extension. }
         dials: { type: array, items: { $ref: "#/components/schemas/Dial" }, description: With dial; always one pending dial. }
         url_token: { type: string, description: The parameter t of a platform's first URL; absent at feature level 1. }
-        warnings: { type: array, items: { type: string }, description: "Doubts about amounts, a missing flow or an ignored query; absent if none." }
+        warnings: { type: array, items: { type: string }, description: "Doubts about amounts, a missing flow, a target with a proof or an ignored query; absent if none." }
     Erased:
       type: object
       required: [erased]
@@ -2109,6 +2109,15 @@ components:
               reason: { type: string, enum: [failures, fraud] }
               flow: { type: string, description: Only for a flow's own limit. }
               until: { $ref: "#/components/schemas/Time" }
+        attempt_limits:
+          type: array
+          description: The flows whose max_attempts refuses the subject now; absent if none. An unlock does not end these.
+          items:
+            type: object
+            required: [flow, until]
+            properties:
+              flow: { type: string }
+              until: { type: string, format: date-time }
         failures_by_flow: { type: object, additionalProperties: { type: integer } }
     Callback:
       description: A null member counts as absent, even one of another event. No member may appear twice.
@@ -2153,7 +2162,7 @@ components:
       properties:
         event: { type: string, enum: [digits] }
         call: { $ref: "#/components/schemas/OptionalCallId" }
-        digits: { type: string, pattern: "^[0-9*#]{0,32}$", description: Empty digits are a poll. }
+        digits: { type: string, pattern: "^[0-9*#]{0,32}$", description: "Empty digits are a poll, which passes only in the verified call." }
         sequence: { $ref: "#/components/schemas/Sequence" }
         occurred_at: { $ref: "#/components/schemas/OccurredAt" }
         channel: { $ref: "#/components/schemas/Channel" }
@@ -2206,8 +2215,8 @@ components:
         call_verified:
           type: boolean
           description: >-
-            Whether the request's call is the verified one; only if it names a call of a terminal attempt, or is
-            turned away or transferred.
+            Let a person in only if this is true. It is true for the verified call. Digits without a call get true
+            only if they verified the attempt, also in their retries. Absent means false.
     Next:
       type: object
       description: What the call does next.

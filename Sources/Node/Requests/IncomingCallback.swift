@@ -27,6 +27,8 @@ package struct IncomingCallback {
     package internal(set) var command: Callback
     /// Set if the callback is allowed only for an attempt that the client of this name opened.
     package var requiredOpener: String?
+    /// It is a poll only because its digits were empty, so it must not get what another entry has earned.
+    package var isEmptyEntry = false
     /// The checkers that this node can ask; `nil` for all.
     private let checkers: [String]?
     /// The same digits without their final `#`; only the attempt tells which are meant.
@@ -169,6 +171,11 @@ package struct IncomingCallback {
 
     /// The call's current step; `nil` if the attempt is unknown.
     package func pollAnswer(in machine: borrowing StateMachine) -> Answer? {
-        machine.pollAnswer(for: command.attempt, call: command.call, isFallback: command.isFallback)
+        machine.pollAnswer(
+            for: command.attempt,
+            call: command.call,
+            isFallback: command.isFallback,
+            isEntry: isEmptyEntry
+        )
     }
 }

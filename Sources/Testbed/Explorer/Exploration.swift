@@ -40,7 +40,9 @@ package struct Exploration: Sendable {
                     hash.fold(after.hash)
                     guard !isLast, seen.insert(after.fingerprint).inserted else { continue }
                     states += 1
-                    if playsHonestPerson { note(after.playImpatientPerson(), in: after) }
+                    if playsHonestPerson {
+                        note(after.playImpatientPerson() + after.playWebForm(), in: after)
+                    }
                     next.append(after)
                 }
             }

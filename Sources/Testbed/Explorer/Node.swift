@@ -101,6 +101,8 @@ struct Node: ~Copyable {
         )
     }
 
+    /// - Returns: `nil` if it is refused, or the checker is asked first.
+    @discardableResult
     mutating func report(
         _ event: EventKind,
         digits: String? = nil,
@@ -108,7 +110,7 @@ struct Node: ~Copyable {
         key: String,
         call: String? = nil,
         result: DigitsEntry? = nil
-    ) {
+    ) -> Answer? {
         let (id, keys) = (Scenario.ids[attempt], digits.map { Array($0.utf8) })
         let key = CallbackKey(logged: "verdict/key/\(key)")
         var callback = Callback(key, event, of: id, from: Callback.ownProvider, origin())
@@ -117,7 +119,17 @@ struct Node: ~Copyable {
         callback.call = call
         callback = prepared(IncomingCallback(callback, digits: keys)).command
         if let result { callback.entry = result }
-        submit(callback)
+        guard case .decided(let decision) = submit(callback) else { return nil }
+        return decision.answer
+    }
+
+    mutating func reportEmptyEntry(for attempt: Int) -> Answer? {
+        let key = CallbackKey(logged: "verdict/key/empty")
+        var poll = IncomingCallback(
+            Callback(key, .poll, of: Scenario.ids[attempt], from: Callback.ownProvider, origin())
+        )
+        poll.isEmptyEntry = true
+        return poll.pollAnswer(in: machine)
     }
 
     private func prepared(_ incoming: IncomingCallback) -> IncomingCallback {

@@ -5,6 +5,9 @@ package enum Rule: String, CaseIterable, Sendable {
     case twoVerifiedCalls = "two calls are sent to the verified target"
     case otherAttempt =
         "the fixed URL serves another attempt than the newest one that named the call"
+    case typedEntryUnmarked = "a typed entry verifies the attempt, and its page is not told so"
+    case typedEntryUnearned =
+        "a typed entry that has not verified the attempt gets the mark or the verified target"
     // The right words.
     case unpromptedKey = "a key counts although it answers no prompt, or comes from a machine"
     case interruptiblePrompt = "a key can cut the prompt short"

@@ -252,6 +252,9 @@ struct World {
         }
     }
 
+    /// The rules that are broken when a page reports typed entries from here.
+    func playWebForm() -> [Rule] { WebForm(scenario: scenario, log: log).play() }
+
     private func report(_ status: String, _ call: Int, _ node: inout Node) {
         _ = node.serve(
             .status(status, call, of: calls[call].attempt, query: carriers.query(of: call))

@@ -23,6 +23,7 @@ struct PromiseTests {
             .unpromptedKey, .interruptiblePrompt, .unentitledCall, .unearnedTarget, .otherAttempt,
             .reportNotSent, .reasonMissing, .reportNotAcknowledged, .lateGuesses, .guessesByOpen,
             .endlessCall, .toldPassed, .silentEnd, .lockedCallAsked, .askedAfterLock,
+            .typedEntryUnmarked,
         ]
         #expect(Set(broken) == known)
     }
@@ -39,7 +40,7 @@ struct PromiseTests {
             .mailboxPasses, .endlessChecks, .lockLiftedByOpen, .lockedCallAsked,
             .lockLiftedByErasure,
             .returnRefused, .ringRefused, .sameBrokenCarrier, .ringHarms, .toldUnverified,
-            .rightEntryRefused, .backendWaits,
+            .rightEntryRefused, .backendWaits, .typedEntryUnmarked,
         ]
         #expect(Set(broken) == known.union(Self.impatience))
     }
@@ -54,5 +55,13 @@ struct PromiseTests {
     func levelFive() {
         let broken = Exploration(.unluckyPayment(at: .five), depth: 2).violations.map(\.rule)
         #expect(broken == [.pauseReportsFraud])
+    }
+
+    @Test("the rules of level 8 do not tell a page that its entry was right")
+    func levelEight() {
+        let broken = Scenario.all(at: .eight).flatMap {
+            Exploration($0, depth: 2).violations.map(\.rule)
+        }
+        #expect(Set(broken) == [.typedEntryUnmarked])
     }
 }

@@ -7,6 +7,11 @@ extension AttemptRecord {
             answer.isIgnored =
                 lines[position].check == .ignored
                 && saysIgnored(to: lines[position].provider, late: lines[position].call)
+            if attemptRules.marksTypedEntries, position == verdict?.callback,
+                lines[position].event == .digits, lines[position].call == nil
+            {
+                answer.isCallVerified = state == .verified
+            }
             return answer
         }
         let prompt: Prompt =
@@ -67,13 +72,14 @@ extension AttemptRecord {
     func currentAnswer(
         to call: String?,
         isFallback: Bool,
+        isEntry: Bool = false,
         isFull: Bool = false,
         at requestLevel: FeatureLevel
     ) -> Answer {
         guard state == .open else {
             let reply = finalReply(
                 to: call,
-                isEntry: false,
+                isEntry: isEntry,
                 isFallback: isFallback,
                 at: requestLevel
             )
@@ -237,6 +243,9 @@ extension AttemptRecord {
         )
         view.level = level
         if stated.contains(.generate) { view.generatedCode = generatedCode }
+        if attemptRules.warnsOfOldProofs {
+            view.targetsWithProof = targets.filter(\.hasProof).map(\.state)
+        }
         view.isFlowMissing = stated.contains(.missingFlow)
         if language != nil { view.language = flow.definition.language }
         view.variables = variables

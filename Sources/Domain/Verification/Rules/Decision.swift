@@ -65,7 +65,7 @@ package struct Answer: Hashable, Sendable {
     package var isIgnored = false
     /// Set if `#` may end the gather after this many digits.
     package var minDigits: UInt8?
-    /// For a request that names a call of a decided attempt: whether that call passed.
+    /// Whether the call, or the entry without one, has passed; `nil` means no, or not yet.
     package var isCallVerified: Bool?
     /// A fraud report has decided the attempt.
     package var isFraud = false
@@ -228,6 +228,8 @@ package struct AttemptView: Hashable, Sendable {
     package var level = FeatureLevel.one
     /// Set if the open asked for one.
     package var generatedCode: GeneratedCode?
+    /// The states whose target came with an earlier proof.
+    package var targetsWithProof: [AttemptState] = []
     /// Whether the open got the built-in flow although it probably meant a configured one.
     package var isFlowMissing = false
     /// The language that its calls hear, if the open asked for one.

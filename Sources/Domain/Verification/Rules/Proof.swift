@@ -28,3 +28,18 @@ package struct Proof: Hashable, Sendable {
         return Hex.string(SHA256.hash(of: parts.flatMap { "\($0.utf8.count):\($0),".utf8 }))
     }
 }
+
+extension Target {
+    /// Whether its URL already has the parameter that a redirect adds.
+    var hasProof: Bool {
+        // Every open comes here, and most targets have no query.
+        let bytes = url.utf8.span
+        guard bytes.indices.contains(where: { bytes[$0] == UInt8(ascii: "?") }) else {
+            return false
+        }
+        let query = url.utf8.prefix { $0 != UInt8(ascii: "#") }.drop { $0 != UInt8(ascii: "?") }
+        return query.dropFirst().split(separator: UInt8(ascii: "&")).contains {
+            $0.starts(with: "verdict_proof=".utf8)
+        }
+    }
+}

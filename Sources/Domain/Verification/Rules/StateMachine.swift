@@ -526,10 +526,17 @@ package struct StateMachine: ~Copyable {
     package func pollAnswer(
         for attempt: AttemptID,
         call: String? = nil,
-        isFallback: Bool = false
+        isFallback: Bool = false,
+        isEntry: Bool = false
     ) -> Answer? {
         look(attempt) {
-            $0.currentAnswer(to: call, isFallback: isFallback, isFull: $0.isFull(limits), at: level)
+            $0.currentAnswer(
+                to: call,
+                isFallback: isFallback,
+                isEntry: isEntry,
+                isFull: $0.isFull(limits),
+                at: level
+            )
         }
     }
 
@@ -613,6 +620,7 @@ extension AttemptRecord {
             answer: currentAnswer(
                 to: callback.call,
                 isFallback: callback.isFallback,
+                isEntry: attemptRules.marksTypedEntries && callback.event == .digits,
                 at: callback.level
             )
         )

@@ -17,6 +17,11 @@ enum OpenWarnings {
                     + "name a configured flow in the body"
             )
         }
+        for state in view.targetsWithProof {
+            warnings.append(
+                "targets.\(state.name) already has a verdict_proof, which its page may take for this attempt's; remove it from the URL"
+            )
+        }
         let ignored = (query?.split(separator: "&") ?? []).map { $0.prefix { $0 != "=" } }
             .filter { $0 != HoldLimit.parameter }
         if view.level.rules.warnsOfOpens, !ignored.isEmpty {

@@ -206,7 +206,7 @@ struct OperationReader {
     ) throws(Problem)
         -> RequestHandler.Operation
     {
-        var (callback, digits) = try bodies.callback(
+        var (callback, digits, isEmptyEntry) = try bodies.callback(
             attempt,
             request,
             origin: configuration.origin(at: clocks.wall)
@@ -230,6 +230,7 @@ struct OperationReader {
             checkers: usableCheckers
         )
         incoming.requiredOpener = opener
+        incoming.isEmptyEntry = isEmptyEntry
         if let unterminated { incoming.offer(unterminated: unterminated) }
         return .callback(incoming)
     }

@@ -267,7 +267,7 @@ package struct BodyReader {
         _ attempt: AttemptID,
         _ request: Request,
         origin: Origin
-    ) throws(Problem) -> (callback: Callback, digits: Secret?) {
+    ) throws(Problem) -> (callback: Callback, digits: Secret?, isEmptyEntry: Bool) {
         let body = try CallbackBody(FormBody.parse(request))
         let chosen = try BodyReader.idempotencyKey(request.headers)
         try body.check(hasKey: chosen != nil)
@@ -285,7 +285,7 @@ package struct BodyReader {
             origin: origin
         )
         if let digits = body.digits { set(Array(digits.utf8), in: &callback) }
-        return (callback, body.digits.map(Secret.init))
+        return (callback, body.digits.map(Secret.init), body.isEmptyEntry)
     }
 
     /// The callback without the `#` that ends its digits; `nil` if there is none.

@@ -23,6 +23,7 @@ struct CallbackBody {
     var status: EndStatus?
     var outcome: ClaimedOutcome?
     var channel: String
+    let isEmptyEntry: Bool
 
     init(_ body: JSONNode) throws(Problem) {
         let object = try StrictObject(
@@ -49,7 +50,8 @@ struct CallbackBody {
         status = try object.choice("status", named: \EndStatus.name)
         outcome = try object.choice("outcome", named: \ClaimedOutcome.name)
         // Silence uses no try, and is told the current step.
-        if event == .digits, digits?.isEmpty == true { (event, digits) = (.poll, nil) }
+        isEmptyEntry = event == .digits && digits?.isEmpty == true
+        if isEmptyEntry { (event, digits) = (.poll, nil) }
     }
 
     private static let timeForm =

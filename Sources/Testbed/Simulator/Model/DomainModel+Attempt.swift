@@ -168,6 +168,9 @@ extension DomainModel.Attempt {
         var answer =
             next.map { self.answer($0, index) }
             ?? terminalAnswer(to: callback.call, at: callback.level)
+        if open.level >= .nine, state != .open, callback.event == .digits, callback.call == nil {
+            answer.isCallVerified = state == .verified
+        }
         if open.level > .one {
             answer.variables = open.variables
             if state == .open { answer.publicOrigin = callback.publicOrigin }
