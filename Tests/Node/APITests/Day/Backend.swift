@@ -84,7 +84,8 @@ final class Backend {
         }
         try send(request, to: nodes) { [unowned self] first in
             try resume(first)
-            guard first.status < 400, day.traffic.isOrdinary,
+            guard first.status < 400, key == nil || first.disposition != nil,
+                day.traffic.isOrdinary,
                 day.chance(percent: Self.repeatPercent)
             else { return }
             day.agenda.after(day.seconds(0...30)) { [unowned self] in

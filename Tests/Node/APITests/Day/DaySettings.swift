@@ -13,7 +13,8 @@ enum DayFlow: String, CaseIterable {
             switch self {
             case .login: "kind: 'code', max_attempts: { count: 3, seconds: 600 }"
             case .legacy, .fresh: "kind: 'code'"
-            case .pin: "kind: 'code', checker: 'bank', digits: 4, max_failures: 5"
+            case .pin:
+                "kind: 'code', checker: 'bank', digits: 4, max_failures: 2, lock_seconds: 5, max_locks: 2"
             case .transfer: "kind: 'code', full_prompt: true, fraud_key: '9'"
             case .payment: "kind: 'approve'"
             case .device: "kind: 'approve', drawn_digits: 3"

@@ -114,6 +114,8 @@ final class DayWorld {
             ]
         )
         day.note("the service at \(service.url) restarts")
+        // This warning describes the last hour.
+        if service === cluster.carriers[0] { day.findings.allow(["carrier_failing"]) { true } }
         // A checker that refuses connections makes people type again, and ten failures in a row are an incident.
         let isChecker = service === cluster.checker.service
         service.faults = [

@@ -175,7 +175,7 @@ final class Person {
         if habit == .keysSpokenCodeIntoPhone, let digit = code.dropFirst(readings - 1).first {
             return .keys(String(digit))
         }
-        type(habit == .mistypesOnce ? [wrongCode, code] : [code])
+        type(habit == .mistypesOnce ? ["", wrongCode, code] : [code])
         return .hangUp
     }
 
@@ -192,7 +192,13 @@ final class Person {
         day.agenda.after(day.seconds(3...10)) { [unowned self] in
             let body = #"{"event":"digits","digits":"\#(entry)","channel":"web"}"#
             try day.backend.report(attempt, body, key: "page-\(entries.count)") {
-                [unowned self] _ in
+                [unowned self] response in
+                let hasPassed = response.text.contains(#""call_verified":true"#)
+                day.expect(
+                    habit.isVictim || hasPassed == (entry == code),
+                    "a page lets in whoever types the right code",
+                    "\(attempt): \(response.text)"
+                )
                 type(Array(entries.dropFirst()))
             }
         }

@@ -51,7 +51,10 @@ final class PlatformCall {
             "SequenceNumber": "\(sequence)",
         ]
         day.agenda.after(day.seconds(0...day.pick([1, 1, 60]))) { [unowned self] in
-            try post(statusURL, fields, to: destination(of: statusURL)) { _ in }
+            try post(statusURL, fields, to: destination(of: statusURL)) { [unowned self] response in
+                // A status callback has no fallback URL, and the warning of its loss describes the last hour.
+                if response == nil { day.findings.allow(["calls_unreported"]) { true } }
+            }
         }
     }
 
