@@ -199,7 +199,7 @@ struct ListeningTests {
             let rows = [
                 ("es-419", "es-MX"), ("es", "es-ES"), ("es-MX", "es-MX"), ("fr", "fr-FR"),
                 ("fr_CA", "fr-CA"), ("zh-Hant-HK", "zh-HK"), ("zh_CN_#Hans", "zh-CN"),
-                ("no", "nb-NO"),
+                ("no", "nb-NO"), ("es__#u-ms-metric", "es-ES"), ("es_MX_#u-ms-metric", "es-MX"),
                 ("it-CH-u-ca-gregory", "it-CH"), ("de", "de-CH"), ("sw", "en-US"),
             ]
             for (number, (asked, given)) in rows.enumerated() {
@@ -207,7 +207,8 @@ struct ListeningTests {
                 let first = try cluster.open("va_\(number)", at: 1, body: body).text
                 #expect(first.contains(#""language":"\#(given)""#), "\(asked): \(first)")
                 #expect(
-                    first.contains("could mean pesos") == ["es-419", "es"].contains(asked),
+                    first.contains("could mean pesos")
+                        == ["es-419", "es", "es__#u-ms-metric"].contains(asked),
                     "\(asked)"
                 )
                 #expect(try cluster.open("va_\(number)", at: 1, body: body).text == first)

@@ -13,11 +13,11 @@ package enum LanguageTag {
                 }
     }
 
-    /// Phones write a locale as en_US, or as zh_CN_#Hans.
+    /// Phones write a locale as en_US, as zh_CN_#Hans, or without a region as es__#u-ms-metric.
     package static func tag(ofLocale locale: String) -> String? {
-        // A regular expression is slow on long text, and this one at most halves it.
+        // A regular expression is slow on long text.
         guard locale.utf8.count <= 2 * maxBytes else { return nil }
-        let tag = locale.replacing(/_#?/, with: "-")
+        let tag = locale.replacing(/__?#|_/, with: "-")
         return isValid(tag) ? tag : nil
     }
 
