@@ -16,8 +16,11 @@ enum DollarSign {
         if hasPesos {
             let hasDollars = ["ec", "pa", "pr", "sv", "us"].contains(region)
             self = hasDollars || isGuess && !pesos.contains(region) ? .unclear : .pesos
+        } else if pesos.contains(region) {
+            // A flow that has no prompt in pesos may well mean dollars.
+            self = isGuess ? .pesos : .unclear
         } else {
-            self = isGuess || pesos.contains(region) ? .unclear : .dollars
+            self = isGuess ? .unclear : .dollars
         }
     }
 }
