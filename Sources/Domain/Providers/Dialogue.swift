@@ -297,6 +297,10 @@ package struct Dialogue {
         }
         if provider.name == AsteriskProvider.name, !variables.isEmpty {
             response.headers.append(AsteriskProvider.variablesHeader, "true")
+            response.headers.append(
+                AmountsHeader.name,
+                AmountsHeader.value(for: variables, in: flow.language)
+            )
         }
         return response
     }

@@ -57,14 +57,21 @@ struct SpokenTextTests {
         #expect(letters.allSatisfy { $0 <= 100 }, "\(spoken)")
     }
 
-    @Test("a voice is not given a number that it would say like another")
+    @Test("numbers are found with their groups and fractions")
+    func numbers() {
+        let numbers = SpokenNumber.all(in: "Pay 2 000 000 or 12.5, code 1, 2. Call 0 800 500 500.")
+        #expect(numbers.map(\.whole) == [2_000_000, 12, 1, 2, 800_500_500])
+        #expect(numbers.filter(\.hasFraction).map(\.text) == ["12.5"])
+        #expect(numbers.filter(\.isLikePhoneNumber).map(\.text) == ["0 800 500 500"])
+    }
+
+    @Test("Piper is not given a number that it would drop, or say like another")
     func limits() {
-        #expect(!EspeakLimits(language: "gn").saysNumbers(in: "Pay 250 euros."))
-        #expect(EspeakLimits(language: "uk-UA").saysNumbers(in: "Pay 98500, code 1, 2, 3."))
-        #expect(!EspeakLimits(language: "uk-UA").saysNumbers(in: "Pay 2 000 000."))
-        #expect(EspeakLimits(language: "uk-UA").saysNumbers(in: "Call 0 800 500 500."))
-        #expect(!EspeakLimits(language: "th-TH").saysNumbers(in: "Pay 12.5 million."))
-        #expect(EspeakLimits(language: "en-UK").saysNumbers(in: "Pay 2000000.5"))
+        #expect(!PiperLimits(language: "he-IL").says(250, withFraction: false))
+        #expect(PiperLimits(language: "uk-UA").says(98500, withFraction: false))
+        #expect(!PiperLimits(language: "uk-UA").says(2_000_000, withFraction: false))
+        #expect(!PiperLimits(language: "th-TH").says(12, withFraction: true))
+        #expect(PiperLimits(language: "en-UK").says(2_000_000, withFraction: true))
     }
 
     @Test(

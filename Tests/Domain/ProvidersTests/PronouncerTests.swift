@@ -116,6 +116,39 @@ struct PronouncerTests {
         )
     }
 
+    @Test("the choice of a translation does not turn a caller's pesos into dollars")
+    func pesosInAnotherTranslation() throws {
+        func words(for caller: String, among others: [String]) throws -> String? {
+            try Pronouncer(language: "es-ES", requested: caller, others: others).words(
+                for: "$50000",
+                as: .money
+            )
+        }
+        #expect(try words(for: "es-UY", among: ["es-AR", "es-ES"]) == "50000 pesos")
+        #expect(try words(for: "es-US", among: ["es-AR", "es-ES"]) == "50000 dólares")
+        #expect(try words(for: "es-UY", among: ["es-ES"]) == "50000 dólares")
+    }
+
+    @Test("a PBX is told the numbers of amounts, whatever their variable's name, and no others")
+    func amountsHeader() throws {
+        let rows: [(value: String, kind: VariableKind?, header: String)] = [
+            ("1,250.50 EUR", .money, "1250; 50"), ("2000000", .money, "2000000"),
+            ("0250", .money, "250"),
+            ("2 000 000 hryvnias", nil, "2 000 000"), ("about ٢٥٫٥ EUR", .text, "25.5"),
+            ("(044) 3901234", .text, "none"), ("0443901234", nil, "none"),
+            ("+380443901234", nil, "none"),
+            ("3901234", .characters, "none"), ("Studio 54", .name, "none"),
+            ("order 3901234", .text, "none"),
+        ]
+        for row in rows {
+            let variable = try english.pronounce(
+                Variable(name: "x", value: row.value),
+                as: row.kind
+            )
+            #expect(AmountsHeader.value(for: [variable], in: "en-US") == row.header, "\(row.value)")
+        }
+    }
+
     @Test("a name keeps only the accents that the voice knows")
     func accents() throws {
         #expect(

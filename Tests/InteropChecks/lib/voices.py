@@ -1,10 +1,12 @@
 """What the voices of `verdict agi` are given, and what they make of numbers."""
 
+import itertools
 import json
 import os
 import re
 import subprocess
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
@@ -13,6 +15,32 @@ import agi
 from cluster import NODES, Cluster, local_cluster
 
 ESPEAK = ["espeak-ng", "--stdin", "--stdout", "-b", "1", "-v", "{language}"]
+# The system's, which is 1.51 on Debian 12, and the one that `cluster/pbx fetch` may have got.
+ESPEAKS = {
+    re.search(r"\d+\.\d+", subprocess.check_output([program, "--version"], text=True))[0]: str(program)
+    for program in ("espeak-ng", *Path.cwd().glob(".build-tools/pbx/bin/espeak-ng"))
+}
+NEWEST = ESPEAKS[max(ESPEAKS)]
+PIPERS_ESPEAK = "1.52"
+# The language, the amount, and the versions that cannot say it.
+PAYMENTS = [
+    ("he", "250 ILS", ["1.51"]),
+    ("cs", "12000000 CZK", ["1.51"]),
+    ("cs", "12345678 CZK", ["1.51"]),
+    ("cs", "12000 CZK", []),
+    ("cs", "2000000 CZK", []),
+    ("uk", "2000000 UAH", ["1.51", "1.52"]),
+    ("uk", "2000 UAH", []),
+    ("mk", "2000000 MKD", ["1.51", "1.52"]),
+    ("yue", "3000000000 HKD", ["1.51", "1.52"]),
+    ("gn", "250 EUR", ["1.52"]),
+    ("ht", "31 EUR", ["1.51", "1.52"]),
+    ("th", "12.5 million", ["1.51", "1.52"]),
+    ("en", "12345678.90 EUR", []),
+    ("de", "1250.50 EUR", []),
+    ("es", "2000000000 EUR", []),
+]
+SERIALS = itertools.count()
 ROUND = {digits * 10**zeros for digits in (*range(1, 10), 12, 25, 125, 985) for zeros in range(10)}
 NUMBERS = sorted(set(range(130)) | ROUND)
 CHINESE = "您好，这里是示例银行。您正在向{payee}支付{amount}。"
@@ -20,7 +48,7 @@ CHINESE = "您好，这里是示例银行。您正在向{payee}支付{amount}。
 
 def phonemes(texts: list[object], voice: str) -> list[str]:
     """Without stress and pauses; all empty if the program crashes."""
-    command = ["espeak-ng", "-q", "-x", "-b", "1", "-v", voice, "--stdin"]
+    command = [NEWEST, "-q", "-x", "-b", "1", "-v", voice, "--stdin"]
     text = "".join(f"{text}\n\n" for text in texts)
     done = subprocess.run(command, input=text, capture_output=True, text=True, errors="replace", check=False)
     return [""] * len(texts) if done.returncode else re.sub(r"_:|[ _',|!]", "", done.stdout).splitlines()
@@ -28,11 +56,14 @@ def phonemes(texts: list[object], voice: str) -> list[str]:
 
 def espeak_voices() -> dict[str, str]:
     """By language, apart from English, for which check-config has no notes."""
-    rows = [line.split() for line in subprocess.check_output(["espeak-ng", "--voices"], text=True).splitlines()[1:]]
+    rows = [line.split() for line in subprocess.check_output([NEWEST, "--voices"], text=True).splitlines()[1:]]
     return {row[1].lower(): row[4] for row in rows if not re.match(r"en\b", row[1])}
 
 
 def every_language(cluster: Cluster) -> None:
+    if max(ESPEAKS) < PIPERS_ESPEAK:
+        print(f"Skipped: Piper's limits are those of espeak-ng {PIPERS_ESPEAK}")
+        return
     command = [cluster.binary, "check-config", cluster.directory / "node-1.json5"]
     notes = subprocess.run(command, capture_output=True, text=True, check=True).stdout
     limits = {language: what for what, language in re.findall(r"flows\.all: .* cannot say (.*) in (\S+), so", notes)}
@@ -43,7 +74,7 @@ def every_language(cluster: Cluster) -> None:
         if wrong:
             start = re.fullmatch(r"numbers(?: from (\d+) on)?", limit)
             assert start and int(start[1] or 0) <= wrong[0], f"{language} says {wrong[0]} wrongly: {limit!r}"
-        else:
+        elif language != "he":  # Piper has its own code for Hebrew.
             assert bool(limit) == (whole in (point, comma)), f"{language}: {limit!r}"
     print(f"{len(limits)} of {len(espeak_voices())} languages cannot say some numbers")
 
@@ -58,14 +89,45 @@ def state(cluster: Cluster, attempt: str) -> str:
     return json.loads(cluster.request(1, "GET", f"/v1/attempts/{attempt}", role="read")[1])["state"]
 
 
-def voice_without_numbers(cluster: Cluster) -> None:
-    for language, expected in ("gn", "open"), ("uk", "verified"):
-        attempt = open_attempt(cluster, language, flow="all", language=language, variables={"amount": "250 EUR"})
-        error = agi.play(cluster, attempt, ESPEAK, "1")["error"]
-        assert (state(cluster, attempt), "cannot say numbers" in error) == (expected, expected == "open"), error
-    # A number in the operator's own words is no amount.
-    assert not agi.play(cluster, open_attempt(cluster, "hotline", flow="hotline"), ESPEAK, "1")["error"]
-    assert state(cluster, "hotline") == "verified"
+def approves(cluster: Cluster, speech: list[str], language: str, flow: str = "all", **variables: str) -> bool:
+    attempt = open_attempt(cluster, f"pay-{next(SERIALS)}", flow=flow, language=language, variables=variables)
+    error = agi.play(cluster, attempt, speech, "1")["error"]
+    assert not error or "cannot say" in error, error
+    assert state(cluster, attempt) == ("open" if error else "verified")
+    return not error
+
+
+def faulty_numbers(cluster: Cluster) -> None:
+    def check(version: str, language: str, amount: str, faulty: list[str]) -> None:
+        is_approved = approves(cluster, [ESPEAKS[version], *ESPEAK[1:]], language, amount=amount)
+        assert is_approved == (version not in faulty), (version, language, amount)
+
+    # Each call begins with a pause.
+    with ThreadPoolExecutor() as pool:
+        for call in [pool.submit(check, version, *payment) for version in ESPEAKS for payment in PAYMENTS]:
+            call.result()
+
+
+def other_numbers(cluster: Cluster) -> None:
+    assert approves(cluster, ESPEAK, "uk", "hotline", detail="Олена")
+    assert approves(cluster, ESPEAK, "uk", "hotline", detail="250 UAH")
+    assert not approves(cluster, ESPEAK, "uk", "hotline", detail="2000000 UAH")
+
+
+def spellings(cluster: Cluster) -> None:
+    for speech in [*ESPEAK[:-2], "-vuk"], ["env", *ESPEAK[:-1], "zle/uk+f3"], ["sh", "-c", " ".join(ESPEAK)]:
+        assert not approves(cluster, speech, "uk", amount="2000000 UAH"), speech
+        assert approves(cluster, speech, "uk", amount="2000 UAH"), speech
+
+
+def natural_voices(cluster: Cluster) -> None:
+    """The stand-in for Piper speaks English, so only Piper's known limits can refuse an amount."""
+    piper = cluster.directory / "piper"
+    piper.write_text("espeak-ng --stdin --stdout\n")
+    for language, amount, is_said in ("he", "250", False), ("uk", "2000000", False), ("uk", "2000", True):
+        assert approves(cluster, ["sh", str(piper)], language, amount=amount) == is_said, (language, amount)
+    slow_without_digits = ["sh", "-c", "sleep 0.5; tr 0-9 ' ' | espeak-ng --stdin --stdout"]
+    assert not approves(cluster, slow_without_digits, "en", amount="250 EUR")
 
 
 def noting(cluster: Cluster, attempt: str, delay: float) -> tuple[list[str], Path]:
@@ -80,7 +142,7 @@ def long_payees(cluster: Cluster) -> None:
         attempt = open_attempt(cluster, f"payee-{number}", flow="chinese", variables=variables)
         speech, texts = noting(cluster, attempt, 0)
         agi.play(cluster, attempt, speech, "1")
-        request = texts.read_text().splitlines()[0]
+        request = next(text for text in texts.read_text().splitlines() if not text.isdigit())
         # Without the tones, since the last one depends on what follows.
         alone, whole = (re.sub(r"\d", "", "".join(phonemes([text], "cmn"))) for text in (98500, request))
         assert alone in whole, request
@@ -113,6 +175,7 @@ class FaultyNode(BaseHTTPRequestHandler):
         body = f"<Response>{self.verb}</Response>".encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
+        self.send_header("Verdict-Variables", "true")
         self.end_headers()
         self.wfile.write(body)
 
@@ -130,6 +193,17 @@ def impossible_numbers(cluster: Cluster) -> None:
         server.shutdown()
 
 
+def older_node(cluster: Cluster) -> None:
+    """It does not name the amounts, so every number counts."""
+    with HTTPServer(("127.0.0.1", 0), FaultyNode) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        for text, is_said in ("2000000", False), ("2000, 0 800 500 500", True):
+            FaultyNode.verb = f'<Say language="uk">{text}</Say><Hangup/>'
+            error = agi.play(cluster, "older", ESPEAK, "", origin=f"http://127.0.0.1:{server.server_port}")["error"]
+            assert not error if is_said else "cannot say" in error, (text, error)
+        server.shutdown()
+
+
 def time_piper(cluster: Cluster) -> None:
     listed = re.search(r"^speech: (\[.*?),\s*\],", Path("docs/connect/asterisk.md").read_text(), re.M | re.S)
     seconds = {}
@@ -143,16 +217,19 @@ def time_piper(cluster: Cluster) -> None:
 
 def main() -> None:
     with local_cluster() as cluster:
-        prompt = {"prompt": "{amount}."}
+        prompt = {"prompt": "Example Bank, the sum: {amount}."}
         flows = {
             "all": prompt | {"kind": "approve", "languages": dict.fromkeys(espeak_voices(), prompt)},
-            "hotline": {"kind": "approve", "language": "uk", "prompt": "(044) 3901234. 1."},
+            "hotline": {"kind": "approve", "language": "uk", "prompt": "Банк, (044) 3901234: {detail}."},
             "chinese": {"kind": "approve", "language": "zh-CN", "prompt": CHINESE},
         }
         cluster.configure({"flows: {": f"flows: {json.dumps(flows)[:-1]},"})
         every_language(cluster)
         cluster.start(*NODES)
-        voice_without_numbers(cluster)
+        with ThreadPoolExecutor() as pool:
+            checks = faulty_numbers, other_numbers, spellings, natural_voices, older_node
+            for check in [pool.submit(check, cluster) for check in checks]:
+                check.result()
         long_payees(cluster)
         slow_voice(cluster)
         late_espeak(cluster)

@@ -13,6 +13,7 @@ final class ChannelCaller: Caller {
 
     private let channel: AGIChannel
     private let speechCommand: SpeechCommand
+    private let amountCheck: AmountCheck
     /// Its language and voice serve for what this program says itself.
     private var lastSpeech = CallDocument.Speech(text: "")
     private var lastSoundAt = ContinuousClock.now
@@ -25,18 +26,20 @@ final class ChannelCaller: Caller {
     var hasHungUp: Bool { channel.hasHungUp }
 
     init(_ channel: AGIChannel, speech: [String]) {
-        (self.channel, speechCommand) = (channel, SpeechCommand(speech))
+        self.channel = channel
+        speechCommand = SpeechCommand(speech)
+        amountCheck = AmountCheck(of: speechCommand)
     }
 
     /// A slow voice gets a code at once, with a sentence for each digit, so that it still pauses between them.
     func steps(of document: CallDocument) -> [CallDocument.Step] {
-        speechCommand.checksNumbers = document.hasVariables
         // A full stop after a digit would make an ordinal in some languages.
         let steps =
             speechCommand.isSlow
             ? document.joinedSteps { "\($0.dropLast($0.hasSuffix(",") ? 1 : 0))! \($1)" }
             : document.steps
         upcoming = steps.flatMap(\.speeches)[...]
+        amountCheck.prepare(for: document, saying: upcoming)
         return steps
     }
 
@@ -115,6 +118,7 @@ final class ChannelCaller: Caller {
             early = channel.key(within: .milliseconds(20)).flatMap { keys.contains($0) ? $0 : nil }
             return early == nil && !hasHungUp
         }
+        if !hasHungUp { try amountCheck.check(speech) }
         if upcoming.first == speech { upcoming.removeFirst() }
         guard let sound, !sound.samples.isEmpty else { return early }
         if speechCommand.isSlow, let next = upcoming.first { speechCommand.prepare(next) }

@@ -1,11 +1,11 @@
 import Audio
 import Client
 import Configuration
-import Providers
 import Verification
 
 /// The user's program that turns text on its standard input into a WAV file on its standard output.
 final class SpeechCommand {
+    static let defaultLanguage = "en-US"
     private static let timeout = Duration.seconds(10)
     /// Five minutes at the highest rate.
     private static let maxBytes = 30_000_000
@@ -18,14 +18,15 @@ final class SpeechCommand {
     private(set) var hasTimedOut = false
 
     private(set) var isSlow = false
-    /// Whether a number that the voice would say like another is a failure, as it is in a payment.
-    var checksNumbers = false
     /// The prompt that is being made while another one plays.
     private var ahead: (speech: CallDocument.Speech, child: ChildProcess)?
 
     init(_ words: [String]) { self.words = words }
 
     deinit { _ = ahead?.child.stop() }
+
+    /// The same program, to run beside this one.
+    func another() -> SpeechCommand { SpeechCommand(words) }
 
     /// Starts on a prompt that will probably be next; `sound(of:isWanted:)` reports any failure.
     func prepare(_ speech: CallDocument.Speech) {
@@ -34,7 +35,7 @@ final class SpeechCommand {
     }
 
     private func launch(_ speech: CallDocument.Speech) throws(CommandFailure) -> ChildProcess {
-        let language = speech.language ?? "en-US"
+        let language = speech.language ?? Self.defaultLanguage
         let voice = speech.voice ?? language
         // They become arguments, so they must not look like an option or leave a folder.
         guard
@@ -44,11 +45,6 @@ final class SpeechCommand {
             $0.replacing("{language}", with: language).replacing("{voice}", with: voice)
         }
         let text = SpokenText.of(speech.text)
-        if checksNumbers, let limits = limits(with: arguments, in: language),
-            !limits.saysNumbers(in: text)
-        {
-            throw failure("cannot say \(limits.wrongNumbers ?? "numbers"); use another", speech)
-        }
         do {
             return try ChildProcess(arguments, program: words[0], input: Array("\(text)\n".utf8))
         } catch {
@@ -56,19 +52,15 @@ final class SpeechCommand {
         }
     }
 
-    /// `nil` for a program whose faults are unknown.
-    private func limits(with arguments: [String], in language: String) -> EspeakLimits? {
-        guard isEspeak else { return program == "piper" ? EspeakLimits(language: language) : nil }
-        // As in `-v uk+f3`; its default is English.
-        let voice = arguments.drop { $0 != "-v" }.dropFirst().first ?? "en"
-        return EspeakLimits(language: String(voice.prefix { $0 != "+" }))
-    }
+    /// Also behind another program, as in `python3 -m piper` or `sh -c`.
+    var usesPiper: Bool { words.contains { $0.contains("piper") } }
+    var usesEspeak: Bool { !usesPiper && words.contains { $0.contains("espeak") } }
 
     private var program: Substring? { words[0].split(separator: "/").last }
     private var isEspeak: Bool { program == "espeak-ng" || program == "espeak" }
 
-    private func failure(_ problem: String, _ speech: CallDocument.Speech) -> CommandFailure {
-        let language = speech.language ?? "en-US"
+    func failure(_ problem: String, _ speech: CallDocument.Speech) -> CommandFailure {
+        let language = speech.language ?? Self.defaultLanguage
         return CommandFailure(
             .no,
             "the speech command \(words[0]) \(problem) (language \(language))"
@@ -81,6 +73,36 @@ final class SpeechCommand {
     func sound(of speech: CallDocument.Speech, isWanted: () -> Bool) throws(CommandFailure)
         -> Sound?
     {
+        guard let wav = try output(for: speech, isWanted: isWanted, waitsItself: true) else {
+            return nil
+        }
+        let sound = try decode(wav, of: speech).trimmed().forTelephone()
+        guard !sound.samples.isEmpty || !speech.text.contains(where: { $0.isLetter || $0.isNumber })
+        else { throw failure("has made only silence", speech) }
+        return sound
+    }
+
+    /// The sound as the program has made it, which may be silence.
+    func recording(of speech: CallDocument.Speech) throws(CommandFailure) -> Sound {
+        let wav = try output(for: speech, isWanted: { true }, waitsItself: false) ?? []
+        // Piper may write nothing at all for a text that it drops.
+        return wav.isEmpty
+            ? Sound(rate: Sound.telephoneRate, samples: []) : try decode(wav, of: speech)
+    }
+
+    private func decode(_ wav: [UInt8], of speech: CallDocument.Speech) throws(CommandFailure)
+        -> Sound
+    {
+        guard let sound = Sound(wav: wav) else {
+            throw failure("did not write \(Sound.wavForm) to its standard output", speech)
+        }
+        return sound
+    }
+
+    /// `waitsItself` says that `isWanted` takes a moment, so that this need not sleep.
+    private func output(for speech: CallDocument.Speech, isWanted: () -> Bool, waitsItself: Bool)
+        throws(CommandFailure) -> [UInt8]?
+    {
         func failure(_ problem: String) -> CommandFailure { self.failure(problem, speech) }
         if ahead?.speech != speech { _ = ahead.take()?.child.stop() }
         let child = if let prepared = ahead.take()?.child { prepared } else { try launch(speech) }
@@ -92,7 +114,7 @@ final class SpeechCommand {
                 hasTimedOut = true
                 throw failure("has not finished within 10 seconds and 30 MB")
             }
-            let isDelayed = time > .milliseconds(100)
+            let isDelayed = waitsItself && time > .milliseconds(100)
             ChildProcess.wait(for: [child], milliseconds: isDelayed ? 0 : child.isSilent ? 1 : 100)
             if isDelayed, child.unreadOutput.count == count, !isWanted() {
                 _ = child.stop()
@@ -106,11 +128,6 @@ final class SpeechCommand {
         case .exited(let status): throw failure("has exited with status \(status)")
         case .killed(let signal): throw failure("was killed by signal \(signal)")
         }
-        guard let sound = Sound(wav: child.unreadOutput)?.trimmed().forTelephone() else {
-            throw failure("did not write \(Sound.wavForm) to its standard output")
-        }
-        guard !sound.samples.isEmpty || !speech.text.contains(where: { $0.isLetter || $0.isNumber })
-        else { throw failure("has made only silence") }
-        return sound
+        return child.unreadOutput
     }
 }

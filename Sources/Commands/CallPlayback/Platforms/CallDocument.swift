@@ -62,6 +62,8 @@ package struct CallDocument: Sendable {
     package var hangupLink: CallLink?
     /// Its attempt has variables, such as an amount; only responses for Asterisk say so.
     package var hasVariables = false
+    /// The numbers of the amounts among them; nodes before 0.9.0 do not name them.
+    var amounts: String?
 
     /// Verdict itself never asks for more than 255 seconds.
     private static let maxWaitSeconds = 3600

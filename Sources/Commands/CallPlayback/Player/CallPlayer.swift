@@ -157,6 +157,7 @@ package struct CallPlayer {
                 throw CommandFailure(.no, "\(platform.name) cannot run the response: \(error)")
             }
             document.hasVariables = page.delivery?.hasVariables == true
+            document.amounts = page.delivery?.amounts
             var next = try run(document, recordings: page.delivery?.recordings ?? [:], caller)
             if case .request = next {
                 if document.asksForKeys {

@@ -38,6 +38,7 @@ package final class CallTransport {
         var hasVariables: Bool {
             response.headers.count(AsteriskProvider.variablesHeader.lowercased()) > 0
         }
+        var amounts: String? { response.headers.first(AmountsHeader.name.lowercased()) }
         var isAtFallbackURL: Bool { request.url.target.hasSuffix("fallback=1") }
 
         /// The words of the document's recordings, by URL.

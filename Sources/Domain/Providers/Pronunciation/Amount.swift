@@ -91,7 +91,7 @@ struct Amount {
         }
     }
 
-    private var hasUnknownText: Bool { currency == nil && !(before + after).isEmpty }
+    var hasUnknownText: Bool { currency == nil && !(before + after).isEmpty }
 
     func requireKnownCurrency() throws(Pronouncer.Refusal) {
         // Other words could change the value, as in 5k, or add a sentence.

@@ -85,6 +85,26 @@ package struct Pronouncer: Sendable {
             && (word == word.uppercased() || !Currency.codes.contains(word.uppercased()))
     }
 
+    /// Whether a recorded variable may be money; an attempt does not record the kinds, and a flow need not declare them.
+    func mayBeAmount(_ variable: Variable) -> Bool {
+        let text = Self.normalized(variable.value)
+        guard text.contains(where: \.isDigit) else { return false }
+        let words = text.split { !$0.isLetter && !$0.isCurrencySymbol }
+        if variable.name == "amount" || words.contains(where: { isCurrency(String($0)) }) {
+            return true
+        }
+        guard let amount = try? Amount(text, decimalMark: nil, in: language, dollarSign: dollarSign)
+        else { return false }
+        if let spoken = variable.spoken {
+            return !amount.hasUnknownText
+                && (spoken.count == 1 || spoken != Spelling.characters(text))
+        }
+        let isPhoneNumber =
+            text.hasPrefix("0") && text.count > 1 && !text.contains(where: ".,".contains)
+        // The words behind a number may be an unknown currency.
+        return !isPhoneNumber && (!amount.hasUnknownText || text.first?.isDigit == true)
+    }
+
     private func requireSpeakable(_ text: String, example: String) throws(Refusal) {
         guard text.contains(where: \.isAlphanumeric) else {
             throw Refusal("must have a letter or a digit, such as \(example)")
@@ -97,7 +117,7 @@ package struct Pronouncer: Sendable {
     }
 
     /// Maps digits, spaces and full-width forms to ASCII, and drops invisible characters.
-    private static func normalized(_ text: String) -> String {
+    static func normalized(_ text: String) -> String {
         let scalars = text.unicodeScalars.compactMap { scalar -> Unicode.Scalar? in
             switch scalar {
             case " "..."~": return scalar

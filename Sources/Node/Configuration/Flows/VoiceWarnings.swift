@@ -23,11 +23,10 @@ package enum VoiceWarnings {
             guard LanguageTag.primary(language) != "en",
                 !voices.contains(where: { $0.name == AsteriskProvider.name })
             else { return nil }
-            let limits = EspeakLimits(language: language)
             let problem =
-                if let numbers = limits.wrongNumbers {
-                    "espeak-ng and Piper cannot say \(numbers) in \(language), so verdict agi ends such calls if they have variables"
-                } else if limits.lacksKanji {
+                if let numbers = PiperLimits(language: language).wrongNumbers {
+                    "Piper and some versions of espeak-ng cannot say \(numbers) in \(language), so verdict agi ends a call with such an amount"
+                } else if LanguageTag.primary(language) == "ja" {
                     "espeak-ng, the default voice, cannot read the kanji of \(language)"
                 } else {
                     "the speech command must choose its voice by {voice} or {language}, or \(language) gets English numbers"
