@@ -434,7 +434,7 @@ let testTargets: [Target] = [
         [
             "Program", "API", "CLI", "CallPlayback", "Client", "Harness", "Server", "Configuration",
             "HTTP", "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands", "TLS",
-            "Findings", "ConfigurationIO", "Benchmarks",
+            "Findings", "ConfigurationIO", "Benchmarks", "CLinux",
         ]
     ),
     tests(of: "Simulator", in: .testbed, ["Simulator"]),

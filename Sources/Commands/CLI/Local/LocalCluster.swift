@@ -190,7 +190,7 @@ package struct LocalCluster {
     }
 
     func save(_ file: ClusterFile) throws(CommandFailure) {
-        try write(try file.text(), to: clusterFile, mode: 0o600)
+        try saveEdit(try file.text(), to: clusterFile)
     }
 
     /// Does something while no other command of this directory changes its files.

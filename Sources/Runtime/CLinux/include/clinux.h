@@ -11,6 +11,7 @@
 #include <sys/file.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/xattr.h>
 
 /// accept4 without the peer's address, non-blocking and close-on-exec; -1 and errno on failure.
 int clinux_accept(int listener);
