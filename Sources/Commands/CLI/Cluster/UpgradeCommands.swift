@@ -2,6 +2,7 @@ import Client
 import Findings
 import Glibc
 import HTTP
+import Verification
 
 /// Show and finish a rolling upgrade.
 package enum UpgradeCommands {
@@ -32,10 +33,18 @@ package enum UpgradeCommands {
     ) { arguments throws(CommandFailure) in
         let client = try ClusterClient(arguments)
         let before = UpgradeSummary(try ask(client))
-        // A node activates its own level, so only the newest release can finish. Level 1 lacks the route.
-        let newest = max(2, before.nodes.compactMap(\.supported_level).max() ?? 0)
+        // A node activates its own level, so only the newest release can finish.
+        // This command's release counts too: it is the only new one until a node has been restarted.
+        let newest = before.nodes.compactMap(\.supported_level).reduce(
+            Int(FeatureLevel.newest.number),
+            max
+        )
         guard let asked = before.nodes.first(where: { $0.supported_level == newest }) else {
-            throw CommandFailure(.no, "nothing was activated: \(before.laggards(below: 2))")
+            throw CommandFailure(
+                .no,
+                "nothing was activated: \(before.laggards(below: newest)); "
+                    + "restart every node with this command's release, then repeat it"
+            )
         }
         let reply = try client.send(.finishUpgrade(), to: client.file.node(asked.node))
         guard let done = reply.value else {
