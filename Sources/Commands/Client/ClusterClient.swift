@@ -7,6 +7,8 @@ package final class ClusterClient {
     package let nodes: [ClusterFile.Node]
     package let timeout: Duration
     private var position = 0
+    /// How long a long read is extended beyond its timeout.
+    private static let longReadLimit = Duration.seconds(120)
 
     package init(file: ClusterFile, nodes: [ClusterFile.Node], timeout: Duration) {
         (self.file, self.nodes, self.timeout) = (file, nodes, timeout)
@@ -40,16 +42,30 @@ package final class ClusterClient {
         -> Reply<Body>
     {
         let request = try endpoint.request(file.tokens)
+        let deadline = ContinuousClock.now + timeout + Self.longReadLimit
         do {
             return Reply(
                 try file.exchange(
                     request,
                     with: node,
-                    within: timeout + .seconds(endpoint.waitSeconds)
+                    within: timeout + .seconds(endpoint.waitSeconds),
+                    keepsWaiting: {
+                        endpoint.isLongRead && ContinuousClock.now < deadline && isAlive(node)
+                    }
                 )
             )
         } catch {
             throw CommandFailure(.unreachable, "node \(node.node) at \(node.http): \(error)")
+        }
+    }
+
+    /// A refusal counts too: a node that drains or is at its connection limit still finishes its requests.
+    private func isAlive(_ node: ClusterFile.Node) -> Bool {
+        do throws(HTTPClient.Failure) {
+            _ = try file.send(.liveness(), to: node, within: timeout)
+            return true
+        } catch {
+            return !error.isSilence
         }
     }
 }
@@ -66,13 +82,21 @@ extension ClusterFile {
         return Reply(try exchange(request, with: node, within: timeout))
     }
 
-    package func exchange(_ request: Request, with node: Node, within timeout: Duration)
-        throws(HTTPClient
-        .Failure) -> Response
-    {
+    package func exchange(
+        _ request: Request,
+        with node: Node,
+        within timeout: Duration,
+        keepsWaiting: () -> Bool = { false }
+    ) throws(HTTPClient.Failure) -> Response {
         guard let origin = node.origin else {
             throw HTTPClient.Failure(description: "http is not an origin")
         }
-        return try HTTPClient.send(request, to: origin, trust: trust, within: timeout)
+        return try HTTPClient.send(
+            request,
+            to: origin,
+            trust: trust,
+            within: timeout,
+            keepsWaiting: keepsWaiting
+        )
     }
 }

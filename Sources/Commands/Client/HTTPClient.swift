@@ -9,17 +9,22 @@ package enum HTTPClient {
     package struct Failure: Error, CustomStringConvertible {
         package var description: String
         package var isTimeout = false
+        /// The host is silent or cannot be reached, as opposed to refusing or closing the connection.
+        var isSilence = false
     }
 
     /// More than any reply to a command has.
     static let maxReplyBytes = 64 * 1024 * 1024
 
     /// Sends one request; `trust` verifies an `https` origin, and nil trusts the system's authorities.
+    ///
+    /// Whenever the response is overdue, `keepsWaiting` may grant it another `timeout`.
     package static func send(
         _ request: Request,
         to origin: WebOrigin,
         trust: TLSContext?,
-        within timeout: Duration
+        within timeout: Duration,
+        keepsWaiting: () -> Bool = { false }
     ) throws(Failure) -> Response {
         var request = request
         request.keepsAlive = false
@@ -28,13 +33,27 @@ package enum HTTPClient {
             connection.send(request.bytes(host: authority(of: origin)))
             var parser = ResponseParser(limits: limits)
             return try response(&parser, isHead: request.method == .head) {
-                try connection.receive()
+                try receive(from: connection, keepsWaiting: keepsWaiting)
             }
-        } catch {
+        } catch let error as BlockingConnection.Failure {
             throw Failure(
                 description: "\(error)",
-                isTimeout: (error as? BlockingConnection.Failure)?.isTimeout == true
+                isTimeout: error.isTimeout,
+                isSilence: error.isTimeout || !error.hasReachedHost
             )
+        } catch {
+            throw Failure(description: "\(error)")
+        }
+    }
+
+    private static func receive(from connection: BlockingConnection, keepsWaiting: () -> Bool)
+        throws -> [UInt8]
+    {
+        while true {
+            do { return try connection.receive() } catch {
+                guard error.isTimeout, keepsWaiting() else { throw error }
+                connection.restartTimeout()
+            }
         }
     }
 

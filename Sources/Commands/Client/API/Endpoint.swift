@@ -13,6 +13,8 @@ package struct Endpoint<Body>: Sendable {
     private(set) var body: [UInt8] = []
     /// How long the node may hold it for news.
     var waitSeconds = 0
+    /// The node may work on it for longer than the timeout, so a `ClusterClient` waits while the node is alive.
+    var isLongRead = false
 
     init(_ method: Request.Method, _ target: String, as role: ClusterFile.Role?) {
         (self.method, self.target, self.role) = (method, target, role)
