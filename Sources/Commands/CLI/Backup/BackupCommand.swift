@@ -39,6 +39,8 @@ package enum BackupCommand {
             )
         }
         let client = try ClusterClient(arguments)
+        let lock = try BackupLock(directory)
+        defer { withExtendedLifetime(lock) {} }
         var disk = try open(directory)
         var transfer = try BackupTransfer(client, allowsGap: arguments.has("--allow-gap"))
         let (found, isCompared): (BackupInspection, Bool?)
@@ -46,6 +48,10 @@ package enum BackupCommand {
             (found, isCompared) = try transfer.copy(to: &disk, in: directory)
         } catch {
             transfer.end()
+            // Never advise removing another process's files.
+            if !transfer.hasWritten, (try? disk.list())?.isEmpty == false {
+                throw BackupLock.inUse(directory)
+            }
             throw CommandFailure(
                 error.status,
                 "\(error.message)\n\(directory) is an incomplete backup; remove it and try again"
@@ -103,6 +109,8 @@ private struct BackupTransfer {
     private let name: String
     /// The node had a majority at the start and when its checkpoint was ready; older nodes do not say.
     private(set) var isCurrent: Bool?
+    /// Whether the files in the directory are from this transfer.
+    private(set) var hasWritten = false
     private let source: ClusterFile.Node
     private var node: Int { source.node }
     /// How long a node may take for its checkpoint.
@@ -175,11 +183,16 @@ private struct BackupTransfer {
             var writer = try BackupWriter(plan, on: &disk)
             let pipeline = RequestPipeline(client, to: source, patience: Self.silence)
             try BackupDownload(name, of: node, plan, pipeline).run {
+                hasWritten = true
                 try writer.take($0, on: &disk)
             }
             // Reading all of it again takes a while, in which nobody asks the node for more.
             end()
             return (try writer.finish(at: Clock.wallMilliseconds(), on: &disk), isCompared)
+        } catch JournalError.disk(let error) where error.code == EEXIST {
+            // Every backup begins with the same file, which only one can create.
+            hasWritten = false
+            throw BackupLock.inUse(directory)
         } catch let failure as CommandFailure {
             throw failure
         } catch {
