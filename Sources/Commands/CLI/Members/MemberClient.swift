@@ -44,6 +44,7 @@ final class MemberClient {
     let timeout: Duration
     /// The nodes to ask, the latest leader first; includes members that the file lacks.
     private var nodes: [ClusterFile.Node]
+    private var outdatedFiles: Set<String> = []
 
     init(path: String, file: ClusterFile, timeout: Duration = .seconds(12)) {
         (self.path, self.file, self.timeout) = (path, file, timeout)
@@ -165,17 +166,34 @@ final class MemberClient {
             let before = try file.text()
             change(&file)
             let after = try file.text()
-            if after != before { try write(after, to: path, mode: 0o600) }
+            if after != before { try saveEdit(after, to: path) }
         }
         if files.isLocal { try files.local.locked(rewrite) } else { try rewrite() }
+    }
+
+    /// Only warns of a failure, once for each file, because the cluster has changed either way.
+    private func update(_ name: String, by body: () throws(CommandFailure) -> Void) {
+        do { try body() } catch {
+            guard outdatedFiles.insert(name).inserted else { return }
+            Terminal.error("warning: \(name) is outdated: \(error.message)")
+        }
+    }
+
+    private func updateClusterFile(_ change: (inout ClusterFile) -> Void) {
+        update("the cluster file") { () throws(CommandFailure) in try edit(change) }
+    }
+
+    /// Notes in the cluster file that a node has joined, or never will.
+    func endJoining(of node: Int) {
+        updateClusterFile { if $0.joining?.node == node { $0.joining = nil } }
     }
 
     /// Writes a committed list to the cluster file.
     ///
     /// An entry keeps its addresses unless the node has moved, because they may be those of a tunnel or a proxy.
-    func record(_ list: MemberList, moved: Int? = nil) throws(CommandFailure) {
+    func record(_ list: MemberList, moved: Int? = nil) {
         guard list.index > 0 else { return }
-        try edit { file in
+        updateClusterFile { file in
             file.nodes = list.members.map { member in
                 var new = entry(member)
                 guard let old = file.allNodes.first(where: { $0.node == member.node }) else {
@@ -193,7 +211,7 @@ final class MemberClient {
     /// Rewrites `peers` in a local cluster's configurations, and in any that lists a single node.
     ///
     /// A node that has not seen a change would refuse to start with another list, so its file is left alone.
-    func updateSeeds(_ list: MemberList) throws(CommandFailure) {
+    func updateSeeds(_ list: MemberList) {
         guard list.index > 0 else { return }
         let deadline = ContinuousClock.now + .seconds(3)
         for member in list.members where member.reachable == true {
@@ -207,14 +225,18 @@ final class MemberClient {
             }
             while !hasSeenChange(), ContinuousClock.now < deadline { usleep(20_000) }
             guard hasSeenChange() else { continue }
-            var text = try SettingsText(path)
-            try text.set(
-                "peers",
-                to: NodeFiles.seeds(list.members, replacing: text.file(at: path).text)
-            )
-            try [text.file(at: path)].replace()
-            if !files.isLocal {
-                Terminal.error("Updated peers in \(path); copy it to node \(member.node)'s host.")
+            update("peers in node \(member.node)'s configuration") { () throws(CommandFailure) in
+                var text = try SettingsText(path)
+                try text.set(
+                    "peers",
+                    to: NodeFiles.seeds(list.members, replacing: text.file(at: path).text)
+                )
+                try saveEdit(text.file(at: path).text, to: path)
+                if !files.isLocal {
+                    Terminal.error(
+                        "Updated peers in \(path); copy it to node \(member.node)'s host."
+                    )
+                }
             }
         }
     }
