@@ -4,10 +4,19 @@ import Client
 struct StopCheck {
     private let leader: ClusterView
     private let views: [Int: ClusterView]
+    /// The nodes of the cluster file.
+    private let asked: [Int]
 
-    init(leader: ClusterView, _ answers: [(node: Int, view: ClusterView)]) {
+    init(leader: ClusterView, _ answers: [(node: Int, view: ClusterView)], asked: [Int]) {
+        self.asked = asked
         self.leader = leader
         views = Dictionary(answers.map { ($0.node, $0.view) }) { first, _ in first }
+    }
+
+    /// Why there is no answer from a node.
+    static func silence(of node: Int, asked: [Int]) -> String {
+        asked.contains(node)
+            ? "does not respond" : "was not asked, because the cluster file is outdated"
     }
 
     /// Empty if they would.
@@ -33,7 +42,7 @@ struct StopCheck {
     }
 
     private func fault(of node: Int) -> String? {
-        guard let own = row(of: node, at: node) else { return "does not respond" }
+        guard let own = row(of: node, at: node) else { return Self.silence(of: node, asked: asked) }
         if let condition = own.condition, condition != "healthy" { return "is \(condition)" }
         if own.avoids_leading?.contains("stopping") == true { return "is stopping" }
         if let disk = own.disk, ["stalled", "full"].contains(disk) { return "has a \(disk) disk" }
