@@ -52,7 +52,8 @@ final class AmountCheck {
 
     private func canSay(_ number: SpokenNumber, in speech: Speech) throws(CommandFailure) -> Bool {
         let limits = PiperLimits(language: speech.language ?? SpeechCommand.defaultLanguage)
-        if voice.usesPiper, !limits.says(number.whole, withFraction: number.hasFraction) {
+        let hasLimits = voice.usesPiper || voice.usesEspeak && limits.alsoLimitEspeak
+        if hasLimits, !limits.says(number.whole, withFraction: number.hasFraction) {
             return false
         }
         let sample = speech.saying(Self.sampleNumber)

@@ -15,12 +15,17 @@ package struct PiperLimits {
         "jbo", "mi", "my", "piqd", "py", "qu", "th", "uz", "xex",
     ]
 
+    /// Here espeak-ng's wrong numbers can sound like no similar number, so asking it does not find them.
+    private static let withHiddenFaults = ["quc", "shn"]
+
+    package let alsoLimitEspeak: Bool
     private let firstWrongNumber: UInt64?
     private let dropsDecimalMark: Bool
 
     package init(language: String) {
         let name = SpokenLanguage(language).name
         firstWrongNumber = Self.firstWrongNumbers[name]
+        alsoLimitEspeak = Self.withHiddenFaults.contains(name)
         dropsDecimalMark = Self.withoutDecimalMark.contains(name)
     }
 
