@@ -257,7 +257,7 @@ package final class Node {
         }
         startFrontEndActions()
         for read in output.reads { resume(read.context, .read(isReady: read.isReady), &replica) }
-        for load in output.loaded { resume(load.context, .loaded(isReady: load.isReady), &replica) }
+        for load in output.loaded { resume(load.context, RequestHandler.Event(load), &replica) }
         for chunk in output.backupPieces {
             perform(administration.chunkRead(chunk, describe: host.describe))
         }

@@ -5,6 +5,8 @@ package enum Query: Sendable {
     case feed(FeedRange)
     /// Newest first; `cursor` is the `next` of the page before.
     case attempts(AttemptFilter, cursor: SearchCursor?, limit: Int, flows: FlowFilter = .all)
+    /// The disputed attempts that were decided since that log time, newest decision first.
+    case disputes(since: LogTime, cursor: SearchCursor?, limit: Int, flows: FlowFilter)
     /// The time is this node's, for a lock that ends by itself.
     case subject(String, at: LogTime)
     /// The attempt that the fixed URL serves; a newer open can take the call over, so a local hit may be stale.
@@ -52,6 +54,8 @@ package enum AttemptFilter: Sendable {
 }
 
 /// Where a search continues: with the attempts opened before the last one that was returned.
+///
+/// For disputes it holds the last one's time of decision and its ID instead.
 package struct SearchCursor: Hashable, Sendable {
     package var ordinal: UInt64
     /// For a subject, the next attempt in its chain.
@@ -86,6 +90,8 @@ enum Scan {
     case needs(RecordKey)
     /// It has done its share of this loop iteration.
     case needsTurn
+    /// It has started a read of a data file.
+    case needsChunk
     /// It waits for a signed checkpoint of at least this many outcomes.
     case needsCheckpoint(UInt64)
 }

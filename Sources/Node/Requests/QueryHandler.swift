@@ -12,6 +12,7 @@ package struct QueryHandler {
         case attempts(AttemptScan)
         case evidence(EvidenceScan)
         case summary(SummaryScan)
+        case disputes(DisputeScan)
         case single
     }
 
@@ -54,7 +55,7 @@ package struct QueryHandler {
         // Log time never goes back, so a period that has ended needs no quorum.
         case .summary(let summary)
         where summary.times(replica.machine.calendar).upperBound <= replica.machine.time: break
-        case .attempts, .subject, .summary:
+        case .attempts, .disputes, .subject, .summary:
             guard isCurrent else { return mayRead ? read(&replica, now) : .unavailable(.undecided) }
         case .evidence(.checkpoint) where mayRead && !replica.isWithoutQuorum(at: now):
             return read(&replica, now)
@@ -65,7 +66,8 @@ package struct QueryHandler {
         case .attemptOfCall: break
         }
         awaitsSignatures = false
-        switch scan(replica) {
+        switch scan(&replica) {
+        case .needsChunk: return nil
         case .needsCheckpoint(let size):
             awaitsSignatures = true
             let maxHold = deadline?.timeLeft(at: now)
@@ -110,6 +112,11 @@ package struct QueryHandler {
         case .loaded(isReady: false):
             return .unavailable(awaitsSignatures ? .undecided : .recordUnread)
         case .loaded: break
+        case .chunkRead(let chunk):
+            guard case .disputes(let scan) = work else { return nil }
+            guard deadline?.timeLeft(at: now) != .zero, scan.take(chunk, replica) else {
+                return .unavailable(.recordUnread)
+            }
         case .read(let isReady):
             isCurrent = isReady
             restart()
@@ -125,6 +132,8 @@ package struct QueryHandler {
             work = .attempts(AttemptScan(filter, cursor: cursor, limit: limit, flows: flows))
         case .evidence(let query): work = .evidence(EvidenceScan(query))
         case .summary(let summary): work = .summary(SummaryScan(summary))
+        case .disputes(let since, let cursor, let limit, let flows):
+            work = .disputes(DisputeScan(since: since, cursor: cursor, limit: limit, flows: flows))
         case .subject, .attemptOfCall: break
         }
     }
@@ -139,7 +148,8 @@ package struct QueryHandler {
         return nil
     }
 
-    private mutating func scan(_ replica: borrowing ReplicaNode) -> Scan {
+    private mutating func scan(_ replica: inout ReplicaNode) -> Scan {
+        if case .disputes(let scan) = work { return scan.run(context: context, &replica) }
         guard case .evidence(var scan) = work else { return self.scan(replica.machine) }
         defer { work = .evidence(scan) }
         return scan.run(replica, isCurrent: isCurrent)
@@ -160,7 +170,7 @@ package struct QueryHandler {
         case (_, .attemptOfCall(let call, _)):
             if machine.isUnloaded(.call(call)) { return .needs(.call(call)) }
             return .done(.attemptOfCall(machine.attemptIDs(ofCall: call).first))
-        case (_, .feed), (_, .attempts), (_, .evidence), (_, .summary):
+        case (_, .feed), (_, .attempts), (_, .disputes), (_, .evidence), (_, .summary):
             fatalError("invariant broken: a query without its scan")
         }
     }

@@ -32,11 +32,16 @@ package struct RequestHandler {
     /// What the replica reported on the request's context.
     package enum Event {
         case loaded(isReady: Bool)
+        case chunkRead([UInt8])
         case read(isReady: Bool)
         case completed(Completion.Result)
         /// These two come from the caller; a result is `right`, `wrong`, `failed` or `notSent`.
         case checked(DigitsEntry, error: String = "")
         case timePassed
+
+        package init(_ load: LoadCompletion) {
+            self = load.chunk.map(Event.chunkRead) ?? .loaded(isReady: load.isReady)
+        }
     }
 
     private enum Read { case attempt, timeline, existence, poll, level }

@@ -18,6 +18,8 @@ struct DiskReads {
         case pull(LogRead)
         case snapshotChunk(for: NodeID, offset: UInt64)
         case backup(Backups.Chunk)
+        /// A chunk for a `PeriodReader`.
+        case request(context: UInt64)
         case logScrub, manifestScrub, stateScrub, indexScrub
         case load, merge, indexRewrite, repair, recordCopy, intake
     }

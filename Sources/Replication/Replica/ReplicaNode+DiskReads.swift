@@ -55,6 +55,10 @@ extension ReplicaNode {
             output.notify(scrubber.takeManifest(try? result.get(), &store))
         case .stateScrub: scrubber.takeDataChunk(result, of: read, &store, at: now)
         case .indexScrub: output.notify(scrubber.takeIndexPages(result, of: read, store, at: now))
+        case .request(let context):
+            output.loaded.append(
+                LoadCompletion(context: context, isReady: true, chunk: (try? result.get()) ?? [])
+            )
         case .load: loadCompleted(result, of: read, at: now)
         case .merge:
             do {

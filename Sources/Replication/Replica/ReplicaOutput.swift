@@ -111,6 +111,8 @@ package struct ReadCompletion: Hashable, Sendable {
 package struct LoadCompletion: Hashable, Sendable {
     package var context: UInt64
     package var isReady: Bool
+    /// Only for a `PeriodReader`; empty if the read has failed.
+    package var chunk: [UInt8]?
 }
 
 /// Whether an attempt can be read from the state.

@@ -314,6 +314,36 @@ extension AttemptRecord {
         return (hash(try reader.attempt()), ordinal, !state.isTerminal)
     }
 
+    /// Whether an encoded record counts a contradiction or a mismatch; it skips through `encode`'s fields.
+    static func mayHaveDisputes(_ bytes: ArraySlice<UInt8>, decidedFrom start: LogTime)
+        throws(CommandDecodeError) -> Bool
+    {
+        guard bytes.dropFirst().first == Form.full.rawValue else { return false }
+        var reader = ByteReader(bytes)
+        var coder = RecordCoder(try reader.level())
+        // The form and the ordinal.
+        _ = try (reader.byte(), reader.varint())
+        let state: AttemptState = try reader.raw("state")
+        guard state.isTerminal, try reader.fixed() >= start.milliseconds else { return false }
+        // From the ID to the expiry.
+        _ = try (reader.counted(), reader.varint(), reader.varint())
+        for _ in 0..<(try reader.count(ofAtLeast: 2)) { _ = try (reader.byte(), reader.counted()) }
+        _ = try (reader.counted(), reader.varint())
+        if try reader.flag("challenge") { _ = try reader.counted() }
+        _ = try (reader.varint(), reader.byte(), coder.moment(&reader), coder.time(&reader))
+        // From the origin to the count of repeats.
+        _ = try (coder.origin(&reader), RepeatCount(from: &reader, &coder))
+        _ = try (reader.byte(), reader.byte(), coder.index(&reader))
+        if try reader.flag("grace") { _ = try reader.fixed() }
+        _ = try reader.varint()
+        if try reader.flag("deciding callback") { _ = try reader.varint() }
+        _ = try (reader.varint(), reader.varint(), reader.varint())
+        let mismatched = try reader.varint()
+        _ = try reader.varint()
+        let contradicted = try reader.varint()
+        return mismatched > 0 || contradicted > 0
+    }
+
     /// When the attempt of an encoded record was decided; `nil` if it is open, or the bytes are none.
     static func decidedAt(in bytes: ArraySlice<UInt8>) -> (at: LogTime, isCompact: Bool)? {
         var reader = ByteReader(bytes)
