@@ -263,12 +263,19 @@ paths:
     get:
       operationId: findAttempts
       summary: Find attempts, newest first
-      description: Needs exactly one of subject, call and state. A client that is limited to flows finds only those.
+      description: >-
+        Needs exactly one of subject, call, state and disputed. A client that is limited to flows finds only those.
+        Disputed attempts come in the order of their decisions, and a page of them can be short although more follow.
       security: [{ bearer: [read] }]
       parameters:
         - { name: subject, in: query, description: At most 256 bytes., schema: { type: string, minLength: 1 } }
         - { name: call, in: query, schema: { type: string, pattern: "^[!-~]{1,256}$" } }
         - { name: state, in: query, schema: { type: string, enum: [open] } }
+        - { name: disputed, in: query, description: Must be true., schema: { type: boolean } }
+        - name: since
+          in: query
+          description: Only with disputed. The earliest decision, by default seven days ago.
+          schema: { type: string, format: date-time }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
         - { name: cursor, in: query, description: The next of the previous page., schema: { type: string } }
         - $ref: "#/components/parameters/holdMs"
@@ -317,7 +324,7 @@ paths:
     post:
       operationId: unlockSubject
       summary: End a subject's locks and reset its counts of wrong codes
-      security: [{ bearer: [operate] }]
+      security: [{ bearer: [operate] }, { bearer: [unlock] }]
       responses:
         "200":
           description: The state after the unlock.
@@ -403,6 +410,7 @@ paths:
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
             Verdict-Pending: { $ref: "#/components/headers/Verdict-Pending" }
             Verdict-Variables: { $ref: "#/components/headers/Verdict-Variables" }
+            Verdict-Amounts: { $ref: "#/components/headers/Verdict-Amounts" }
           content:
             text/xml:
               schema: { type: string }
@@ -443,6 +451,7 @@ paths:
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
             Verdict-Pending: { $ref: "#/components/headers/Verdict-Pending" }
             Verdict-Variables: { $ref: "#/components/headers/Verdict-Variables" }
+            Verdict-Amounts: { $ref: "#/components/headers/Verdict-Amounts" }
           content:
             text/xml:
               schema: { type: string }
@@ -486,6 +495,7 @@ paths:
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
             Verdict-Pending: { $ref: "#/components/headers/Verdict-Pending" }
             Verdict-Variables: { $ref: "#/components/headers/Verdict-Variables" }
+            Verdict-Amounts: { $ref: "#/components/headers/Verdict-Amounts" }
           content:
             text/xml:
               schema: { type: string }
@@ -524,6 +534,7 @@ paths:
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
             Verdict-Pending: { $ref: "#/components/headers/Verdict-Pending" }
             Verdict-Variables: { $ref: "#/components/headers/Verdict-Variables" }
+            Verdict-Amounts: { $ref: "#/components/headers/Verdict-Amounts" }
           content:
             text/xml:
               schema: { type: string }
@@ -1379,7 +1390,8 @@ components:
       type: http
       scheme: bearer
       description: >-
-        A token with the scope that the route names: open, report, decide, dial, read or operate. The events outcome
+        A token with the scope that the route names: open, report, decide, dial, read, unlock or operate.
+        The events outcome
         and cancel need decide, and the others need report. With open, a client may cancel the attempts that it opened.
         An open with the member dial also needs the scope dial. The ingest token has open, report, decide and dial.
   parameters:
@@ -1497,6 +1509,11 @@ components:
         Only for `asterisk`, where it marks each document of an attempt that has variables. `verdict agi` then refuses
         a number that its voice cannot say, so a proxy must pass this header on.
       schema: { type: string, const: "true" }
+    Verdict-Amounts:
+      description: >-
+        Comes with Verdict-Variables. It lists the numbers of the attempt's amounts, such as `1250; 50`, or is `none`.
+        Without it, `verdict agi` tests every number.
+      schema: { type: string }
     Allow:
       description: The route's methods.
       schema: { type: string }
@@ -2109,6 +2126,7 @@ components:
               reason: { type: string, enum: [failures, fraud] }
               flow: { type: string, description: Only for a flow's own limit. }
               until: { $ref: "#/components/schemas/Time" }
+        fraud_lock_lifted: { type: boolean, const: true, description: This unlock has ended a lock after a fraud report. }
         attempt_limits:
           type: array
           description: The flows whose max_attempts refuses the subject now; absent if none. An unlock does not end these.
@@ -2339,6 +2357,9 @@ components:
               remedy: { type: string }
               node: { type: integer, description: The node that it is about. }
               command: { type: string, description: A command that helps with the remedy. }
+              since: { $ref: "#/components/schemas/Time", description: When this node first saw it. Absent before 0.9.0. }
+              attempt: { type: string, description: The attempt that it names. }
+        scopes: { type: array, items: { type: string }, description: Those of the request's token. Absent before 0.9.0. }
         refused_reload:
           type: string
           description: Why this node refused its last reload; absent once one succeeds.

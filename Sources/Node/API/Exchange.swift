@@ -50,6 +50,9 @@ package final class Exchange {
         isBulkRead = route.kind.isBulkRead && !isStream
     }
 
+    /// Those of the request's token, sorted.
+    package var scopeNames: [String] { (client?.scopes ?? []).map(\.rawValue).sorted() }
+
     var attemptRequest: AttemptRequest? {
         switch wait {
         case .attempt(let request), .outcome(let request, _): request

@@ -19,7 +19,7 @@ struct EndpointTests {
             switch endpoint.role {
             case .ingest: [.open, .report, .decide, .dial]
             case .read: [.read]
-            case .operate: [.operate]
+            case .operate: [.operate, .unlock]
             case nil: []
             }
         #expect(route.kind == kind, sourceLocation: sourceLocation)
@@ -44,6 +44,7 @@ struct EndpointTests {
         expect(.evidenceKeys(), .checkpointKeys)
         expect(.consistency(from: 1, to: 2), .consistency)
         expect(.webhooks(), .webhooks)
+        expect(.disputes(since: nil, limit: 5, cursor: nil), .findAttempts)
         expect(.webhook("crm", action: "replay", from: 1), .replayWebhook)
         expect(.liveness(), .livez)
         expect(.readiness(), .readyz)

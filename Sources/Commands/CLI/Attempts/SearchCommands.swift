@@ -9,23 +9,44 @@ package enum SearchCommands {
 
     private static let find = Command(
         name: "attempt find",
-        summary: "list attempts by subject or call, or the open ones",
+        summary: "list attempts by subject or call, or the open or disputed ones",
         details: """
-            Needs one of --subject, --call and --open. Lists the newest attempt first, and exits 0 even
-            if there is none.
+            Needs one of --subject, --call, --open and --disputed. Lists the newest attempt first, and
+            exits 0 even if there is none.
             """,
         options: [
             .init(name: "--subject", value: "TEXT", help: "the attempts of this subject"),
             .init(name: "--call", value: "ID", help: "the attempts that named this call"),
             .init(name: "--open", help: "the attempts that are not decided"),
+            .init(
+                name: "--disputed",
+                help: "the attempts whose outcome a later report has contradicted"
+            ),
+            .init(
+                name: "--since",
+                value: "TIME",
+                help: "with --disputed: decided since this time, such as 30d (default 7d)"
+            ),
             .init(name: "--limit", value: "N", help: "list at most N, 1–1000 (default 100)"),
             .init(name: "--cursor", value: "CURSOR", help: "continue an earlier search"),
             .json,
         ] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
-        guard ["--subject", "--call", "--open"].count(where: { arguments.has($0) }) == 1 else {
-            throw arguments.failure("give exactly one of --subject, --call and --open")
+        guard
+            ["--subject", "--call", "--open", "--disputed"].count(where: { arguments.has($0) }) == 1
+        else {
+            throw arguments.failure("give exactly one of --subject, --call, --open and --disputed")
         }
+        let limit = try arguments.integer("--limit", 1...1000)
+        let cursor = arguments.value("--cursor")
+        if arguments.has("--disputed") {
+            let since = try arguments.time("--since").map(RFC3339.string)
+            let reply = try ClusterClient(arguments).send(
+                .disputes(since: since, limit: limit, cursor: cursor)
+            )
+            return try AttemptCommands.finish(reply, arguments, show: \.tableOfDisputes)
+        }
+        guard !arguments.has("--since") else { throw arguments.failure("--since needs --disputed") }
         if let text = arguments.value("--subject") { _ = try subject(text, arguments) }
         if let call = arguments.value("--call"), !CallID.isValid(call.utf8) {
             throw arguments.failure("--call must be \(CallID.form)")
@@ -33,8 +54,8 @@ package enum SearchCommands {
         let search = Endpoint.search(
             subject: arguments.value("--subject"),
             call: arguments.value("--call"),
-            limit: try arguments.integer("--limit", 1...1000),
-            cursor: arguments.value("--cursor")
+            limit: limit,
+            cursor: cursor
         )
         return try AttemptCommands.finish(
             ClusterClient(arguments).send(search),
@@ -58,6 +79,8 @@ package enum SearchCommands {
         name: "subject unlock",
         operands: ["SUBJECT"],
         summary: "end a subject's locks and reset its counts of wrong codes",
+        details:
+            "Sends the cluster file's tokens.operate, which needs the scope unlock or operate.",
         options: [.json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
         let name = try subject(arguments.operands[0], arguments)
@@ -92,8 +115,23 @@ extension AttemptPage {
             [$0.attempt, $0.state, $0.flow ?? "-", $0.opened_at ?? "-", $0.subject ?? "-"]
         }
         return Terminal.table(["attempt", "state", "flow", "opened", "subject"], rows)
-            + (next.map { "for older attempts, add --cursor \($0)" } ?? "")
+            + continuation
     }
+
+    fileprivate var tableOfDisputes: String {
+        guard !attempts.isEmpty || next != nil else { return "no disputed attempts found" }
+        let rows: [[String]] = attempts.map { attempt in
+            let claims = (attempt.disputes ?? []).map { "\($0.claimed) by \($0.client ?? "-")" }
+            return [
+                attempt.attempt, attempt.state, Set(claims).sorted().joined(separator: ", "),
+                attempt.flow ?? "-", attempt.outcome?.decided_at ?? "-", attempt.subject ?? "-",
+            ]
+        }
+        return Terminal.table(["attempt", "state", "claimed", "flow", "decided", "subject"], rows)
+            + continuation
+    }
+
+    private var continuation: String { next.map { "for older attempts, add --cursor \($0)" } ?? "" }
 }
 
 extension SubjectState {
@@ -108,5 +146,6 @@ extension SubjectState {
         }
         return
             "subject   \(subject)\nfailures  \(failures)\nlocked    \(lock)\(causes.joined())\(limits.joined())"
+            + (fraud_lock_lifted == true ? "\nlifted    a lock after a fraud report" : "")
     }
 }

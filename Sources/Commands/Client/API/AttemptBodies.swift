@@ -189,6 +189,7 @@ package struct SubjectState: Decodable {
     package var locked: Bool
     package var locked_until: String?
     package var locks: [Lock]?
+    package var fraud_lock_lifted: Bool?
     package var attempt_limits: [AttemptLimit]?
 }
 

@@ -76,6 +76,16 @@ extension Endpoint {
         return Self(.get, "/v1/attempts" + query, as: .read)
     }
 
+    package static func disputes(since: String?, limit: Int?, cursor: String?) -> Self
+    where Body == AttemptPage {
+        let query = APIPath.query([
+            "disputed": "true", "since": since, "limit": limit, "cursor": cursor,
+        ])
+        var endpoint = Self(.get, "/v1/attempts" + query, as: .read)
+        endpoint.isLongRead = true
+        return endpoint
+    }
+
     package static func summary(since: String?, until: String?, by: String) -> Self
     where Body == SummaryPage {
         var endpoint = Self(
@@ -84,7 +94,7 @@ extension Endpoint {
             as: .read
         )
         // A year of outcomes takes a while.
-        endpoint.waitSeconds = 120
+        endpoint.isLongRead = true
         return endpoint
     }
 

@@ -34,13 +34,14 @@ package struct AuditLog {
     }
 
     /// The subject's newest attempt identifies it, so that no subject gets into a log that outlasts its attempts.
-    func subjectUnlocked(newestAttempt: AttemptID?, by client: String?) {
+    func subjectUnlocked(newestAttempt: AttemptID?, liftsFraudLock: Bool, by client: String?) {
         log.info(
             "audit",
             "subject unlocked",
             [
                 "client": .text(client ?? "-"),
                 "subject_of_attempt": .text(newestAttempt?.text ?? "-"),
+                "fraud_lock_lifted": .text("\(liftsFraudLock)"),
             ]
         )
     }

@@ -32,7 +32,8 @@ enum Subject {
     static func body(
         _ subject: String,
         _ view: SubjectView,
-        attemptLimits: [(flow: String, until: LogTime)]
+        attemptLimits: [(flow: String, until: LogTime)],
+        liftsFraudLock: Bool
     ) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
@@ -54,6 +55,7 @@ enum Subject {
             for (flow, count) in view.flowFailures { json.member(flow, count) }
             json.endObject()
         }
+        if liftsFraudLock { json.member("fraud_lock_lifted", true) }
         if !attemptLimits.isEmpty {
             json.key("attempt_limits")
             json.beginArray()

@@ -6,18 +6,35 @@ import Verification
 
 /// The query string of `GET /v1/attempts`, and its cursors.
 struct AttemptSearch {
-    private static let filters = ["subject", "call", "state"]
-    private static let parameters = filters + ["limit", "cursor", HoldLimit.parameter]
+    private enum Filter {
+        case attempts(AttemptFilter)
+        case disputed(since: LogTime?)
+    }
+
+    private static let weekMilliseconds: UInt64 = 7 * 86_400_000
+    private static let filters = ["subject", "call", "state", "disputed"]
+    private static let parameters = filters + ["since", "limit", "cursor", HoldLimit.parameter]
     /// In hexadecimal: a checksum, an ordinal and an attempt ID.
     private static let maxCursorLength = 2 * (checksumLength + 21 + 128)
     private static let checksumLength = 4
 
-    private let filter: AttemptFilter
+    private let filter: Filter
     private var limit = 100
     private var cursor: SearchCursor?
 
-    func query(in flows: FlowFilter) -> Query {
-        .attempts(filter, cursor: cursor, limit: limit, flows: flows)
+    func query(in flows: FlowFilter, _ machine: borrowing StateMachine, at now: WallTime) -> Query {
+        switch filter {
+        case .attempts(let filter):
+            return .attempts(filter, cursor: cursor, limit: limit, flows: flows)
+        case .disputed(let since):
+            let date =
+                since
+                ?? LogTime(milliseconds: now.milliseconds).back(
+                    byMilliseconds: Self.weekMilliseconds
+                )
+            let start = max(machine.calendar.time(of: date), machine.retention.detailsMark)
+            return .disputes(since: start, cursor: cursor, limit: limit, flows: flows)
+        }
     }
 
     init(query: Substring?) throws(Problem) {
@@ -56,10 +73,25 @@ struct AttemptSearch {
         return form
     }
 
-    private static func filter(in form: Form) throws(Problem) -> AttemptFilter {
+    private static func filter(in form: Form) throws(Problem) -> Filter {
         guard filters.count(where: { form.count($0) > 0 }) == 1 else {
-            throw .invalid(field: "query", "needs exactly one of subject, call and state=open")
+            throw .invalid(
+                field: "query",
+                "needs exactly one of subject, call, state=open and disputed=true"
+            )
         }
+        guard let disputed = form.firstText("disputed") else {
+            guard form.count("since") == 0 else {
+                throw .invalid(field: "since", "is only allowed with disputed=true")
+            }
+            return .attempts(try attemptFilter(in: form))
+        }
+        guard disputed == "true" else { throw .invalid(field: "disputed", "must be true") }
+        let since = try QueryParameters.time(form.firstText("since"), named: "since")
+        return .disputed(since: since.map(LogTime.init(milliseconds:)))
+    }
+
+    private static func attemptFilter(in form: Form) throws(Problem) -> AttemptFilter {
         if let subject = form.first("subject") { return .subject(try Subject.text(subject)) }
         if let call = form.first("call") {
             guard CallID.isValid(call) else {
@@ -95,9 +127,11 @@ struct AttemptSearch {
     private func checksum(_ position: [UInt8]) -> [UInt8] {
         let search =
             switch filter {
-            case .subject(let subject), .chain(let subject): "subject \(subject)"
-            case .call(let call): "call \(call)"
-            case .open: "open"
+            case .attempts(.subject(let subject)), .attempts(.chain(let subject)):
+                "subject \(subject)"
+            case .attempts(.call(let call)): "call \(call)"
+            case .attempts(.open): "open"
+            case .disputed: "disputed"
             }
         let hash = SHA256.hash(of: position + Array(search.utf8))
         return Array(hash.prefix(AttemptSearch.checksumLength))

@@ -64,18 +64,19 @@ struct Queries {
             return .read(.summary(summary), for: .summary)
         case .findAttempts:
             let search = try AttemptSearch(query: request.query)
-            return .read(search.query(in: exchange.flows), for: .search(search))
+            return .read(
+                search.query(in: exchange.flows, replica.machine, at: clocks.cluster),
+                for: .search(search)
+            )
         default: try exchange.requireAllFlows()
         }
         switch route.kind {
         case .showSubject:
-            return read(subject: try Subject.text(inPath: route.name), isCurrent: false, clocks)
+            let subject = try Subject.text(inPath: route.name)
+            return .read(.subject(subject, at: clocks.log), for: .subject(subject))
         case .unlockSubject:
             let subject = try Subject.text(inPath: route.name)
-            return .commit(
-                .unlock(Unlock(subject: subject, request: requestID)),
-                for: .subject(subject)
-            )
+            return .read(.subject(subject, at: clocks.log), for: .unlock(subject))
         case .eraseSubject: return erasures.firstStep(subject: try Subject.text(inPath: route.name))
         case .confirmClock:
             let date = try ClockBody.read(request, at: clocks.cluster)
@@ -155,8 +156,12 @@ struct Queries {
             }
             exchange.wait = .query(handler, purpose)
             return .wait
-        case (.commit(.subject(let subject)), .completed(.applied)):
-            return read(subject: subject, isCurrent: true, clocks)
+        case (.commit(.subject(let subject, let liftsFraudLock)), .completed(.applied)):
+            return .read(
+                .subject(subject, at: clocks.log),
+                for: .subject(subject, liftsFraudLock: liftsFraudLock),
+                isCurrent: true
+            )
         case (.commit(.erasure(let phase)), .completed(.applied(let applied))):
             exchange.wait = .nothing
             return try erasures.next(after: applied, phase, exchange, replica, at: clocks.now)
@@ -198,10 +203,19 @@ struct Queries {
                     )
                 )
             )
-        case (.subject(let subject), .subject(var view)):
+        case (.unlock(let subject), .subject(let view)):
+            return .commit(
+                .unlock(Unlock(subject: subject, request: requestID)),
+                for: .subject(subject, liftsFraudLock: view.locks.contains { $0.cause == .fraud })
+            )
+        case (.subject(let subject, let liftsFraudLock), .subject(var view)):
             view.locks = view.locks.map(calendar.dated)
             if exchange.route.kind == .unlockSubject {
-                audit.subjectUnlocked(newestAttempt: view.newestAttempt, by: exchange.client?.name)
+                audit.subjectUnlocked(
+                    newestAttempt: view.newestAttempt,
+                    liftsFraudLock: liftsFraudLock,
+                    by: exchange.client?.name
+                )
             }
             let limits = flows.compactMap { flow in
                 flow.protections.limits.maxAttempts.flatMap {
@@ -209,7 +223,16 @@ struct Queries {
                 }
                 .map { (flow: flow.name, until: calendar.date(of: $0)) }
             }
-            return .respond(.json(Subject.body(subject, view, attemptLimits: limits)))
+            return .respond(
+                .json(
+                    Subject.body(
+                        subject,
+                        view,
+                        attemptLimits: limits,
+                        liftsFraudLock: liftsFraudLock
+                    )
+                )
+            )
         case (.summary, .summary(let summary)):
             return .respond(.json(try SummaryBody.bytes(summary)))
         case (.evidence, .evidence(let reply)): return .respond(try EvidenceBody.response(reply))
@@ -226,10 +249,6 @@ struct Queries {
             return Self.findAttempt(of: platform, hasQuorum: false)
         default: throw Problem(failed: reply, replica)
         }
-    }
-
-    private func read(subject: String, isCurrent: Bool, _ clocks: Clocks) -> QueryStep {
-        .read(.subject(subject, at: clocks.log), for: .subject(subject), isCurrent: isCurrent)
     }
 }
 

@@ -22,7 +22,9 @@ enum QueryStep {
 enum QueryPurpose {
     case attemptOfCall(mayBeStale: Bool)
     case search(AttemptSearch)
-    case subject(String)
+    case subject(String, liftsFraudLock: Bool = false)
+    /// Finds out which locks an unlock is about to end.
+    case unlock(String)
     case evidence
     case summary
     case clock(LogTime)

@@ -29,7 +29,11 @@ struct QueryParameters {
 
     /// In milliseconds since the Unix epoch.
     func time(_ name: String) throws(Problem) -> UInt64? {
-        guard let text = self[name] else { return nil }
+        try Self.time(self[name], named: name)
+    }
+
+    static func time(_ text: String?, named name: String) throws(Problem) -> UInt64? {
+        guard let text else { return nil }
         guard let time = RFC3339.parse(text) else {
             throw .invalid(field: name, "must be an RFC 3339 time, with + written as %2B")
         }

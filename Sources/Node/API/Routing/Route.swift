@@ -47,7 +47,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .showSubject:
             Row("show_subject", [.get], "/v1/subjects/{subject}", [.read], holdLimit: true)
         case .unlockSubject:
-            Row("unlock_subject", [.post], "/v1/subjects/{subject}/unlock", [.operate])
+            Row("unlock_subject", [.post], "/v1/subjects/{subject}/unlock", [.operate, .unlock])
         case .eraseSubject:
             Row("erase_subject", [.post], "/v1/subjects/{subject}/erase", [.operate])
         case .eraseAttempt:
@@ -150,8 +150,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         default: false
         }
     }
-    /// Whether it needs `operate` and changes something, so that each use is logged.
-    package var isOperatorAction: Bool { scopes == [.operate] && row.methods != [.get] }
+    /// Whether it is for operators and changes something, so that each use is logged.
+    package var isOperatorAction: Bool { scopes.contains(.operate) && row.methods != [.get] }
 }
 
 private struct Row {

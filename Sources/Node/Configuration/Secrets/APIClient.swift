@@ -4,7 +4,7 @@ package import Verification
 
 /// What a token allows.
 package enum Scope: String, Hashable, Sendable, CaseIterable {
-    case open, report, decide, speak, dial, read, operate
+    case open, report, decide, speak, dial, read, unlock, operate
 
     /// Those of `tokens.ingest`.
     package static let ingest: Set<Scope> = [.open, .report, .decide, .dial]

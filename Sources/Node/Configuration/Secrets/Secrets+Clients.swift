@@ -60,6 +60,11 @@ extension APIClient {
                 "flows",
                 "cannot limit the scope operate, whose backups hold every flow; use a separate client"
             )
+        } else if flows.names?.isEmpty == false, scopes.contains(.unlock) {
+            fields.report(
+                "flows",
+                "cannot limit the scope unlock, which ends a subject's locks in every flow; use a separate client"
+            )
         }
 
         var expiry: UInt64?

@@ -155,6 +155,8 @@ package struct ClusterBody: Hashable, Sendable {
     package var configuration: [String: String] = [:]
     /// The cluster's name.
     package var cluster = ""
+    /// The reader's, so that the console offers only what they may do.
+    package var scopes: [String] = []
     package var links: [Link] = []
     package internal(set) var findings: [Finding] = []
 
@@ -253,6 +255,12 @@ package struct ClusterBody: Hashable, Sendable {
         json.endObject()
         json.member("cluster", cluster)
         json.links(links)
+        if !scopes.isEmpty {
+            json.key("scopes")
+            json.beginArray()
+            for scope in scopes { json.string(scope) }
+            json.endArray()
+        }
         if dateLeadMilliseconds > 0 { json.member("log_time_lead_ms", dateLeadMilliseconds) }
         if retentionDelaySeconds > 0 {
             json.member("retention_delay_seconds", retentionDelaySeconds)

@@ -22,9 +22,9 @@ extension NodeLoop {
             guard replica.isServing else { throw Problem(.notServing, replica) }
             return .json(carriersBody())
         case .cluster:
-            return .json(
-                ClusterBody(seenBy: node, replica, processFacts, for: exchange.flows).bytes
-            )
+            var body = ClusterBody(seenBy: node, replica, processFacts, for: exchange.flows)
+            body.scopes = exchange.scopeNames
+            return .json(body.bytes)
         case .livez: return .plain("alive\n")
         case .readyz: return health.readiness(replica)
         case .routez: return health.routability(replica)

@@ -14,6 +14,7 @@ final class VirtualCluster: TestCluster {
     private final class Started {
         var nodes: [NodeID: NodeConfiguration] = [:]
         var founders = Int.max
+        var usesDataFiles = false
         var level = Release.current.level
     }
 
@@ -48,6 +49,10 @@ final class VirtualCluster: TestCluster {
             )
             replica.release.level = started.level
             replica.limits.feedPage = 4
+            if started.usesDataFiles {
+                replica.state.checkpointAttempts = 10
+                replica.state.cacheBytes = 0
+            }
             replica.state.retention = node.state.retention
             // Its reports announce the release.
             replica.placement = PlacementSettings()
@@ -73,6 +78,9 @@ final class VirtualCluster: TestCluster {
         get { started.founders }
         set { started.founders = newValue }
     }
+
+    /// Nodes that start from now on soon move decided attempts from memory to small data files.
+    func useDataFiles() { started.usesDataFiles = true }
 
     /// The newest level of the nodes that start from now on.
     var supportedLevel: FeatureLevel {
