@@ -9,16 +9,16 @@ source Tests/InteropChecks/lib/packaged_hosts.bash
 
 outside() { PYTHONPATH=$repository/.build-tools/examples python3 "$repository/Tests/InteropChecks/lib/go_live.py" "$@"; }
 step() { block go-live "$@"; }
-on_node() { on "$1" "$(step "${@:2}" | sed "s/^n=1$/n=$1/")"; }
+on_node() { on "$1" "$(step "${@:2}" | sed "s/^n=1$/n=$1/; s/^address=10.0.1.1$/address=10.0.$1.1/")"; }
 # The page keeps one shell open on the administration machine.
 administer() { on admin "$(grep -hE '^(us|phone|attempt)=' $manual/go-live.md)"$'\n'"$(step "$@")"; }
 
 echo "== What the reader brings: addresses, names, a certificate and HAProxy"
 printf '%s\n' '127.0.0.1 localhost' '10.0.1.1 us.verdict.example' '10.0.2.1 eu.verdict.example' \
-    '10.0.3.1 ap.verdict.example' '10.0.9.1 bank.example' >/etc/hosts
-for address in 10.0.{1,2,3,9}.1; do ip address add "$address/32" dev lo; done
+    '10.0.3.1 ap.verdict.example' '10.0.9.1 bank.example' '10.0.2.1 support.verdict.example' >/etc/hosts
+for address in 10.0.{1,2,3,9}.1 10.8.0.1; do ip address add "$address/32" dev lo; done
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=public -keyout public.key \
-    -addext "subjectAltName=$(printf 'DNS:%s,' {us,eu,ap}.verdict.example)DNS:bank.example" \
+    -addext "subjectAltName=$(printf 'DNS:%s,' {us,eu,ap,support}.verdict.example)DNS:bank.example" \
     -out /usr/local/share/ca-certificates/public.crt 2>/dev/null
 update-ca-certificates >/dev/null
 cat /usr/local/share/ca-certificates/public.crt public.key >admin/home/verdict.example.pem
@@ -64,6 +64,15 @@ grep -q '"state":"verified"' <<<"$result"
 fails grep warnings opened
 grep 'heard .*You are paying 12 euros.* 50 cents to Acme' outside.log
 eventually grep 'received pay_1 verified' outside.log
+
+echo "== Support gets in from its own network, and unlocks only at the internal listener"
+token=$(printf '5%.0s' {1..64})
+unlock=$(step '8. Let support in' | sed "s/SUPPORT_TOKEN/$token/")
+from_staff=${unlock//curl/curl --interface 10.8.0.1}
+on admin "$from_staff" | grep '"locked":false'
+fails on admin "$unlock"
+on admin "${from_staff//:8444/}" | grep 404
+fails grep subjects/ann ./?/balancer
 
 echo "== No block was left out"
 same "$(sort -u used | grep -c '^go-live ')" "$(grep -c '```sh' $manual/go-live.md)"

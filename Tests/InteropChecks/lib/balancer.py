@@ -39,6 +39,15 @@ def certify(cluster: Cluster) -> tuple[Path, Path]:
     return certificate, key
 
 
+def support_port(cluster: Cluster) -> int:
+    """No node has the number 0, so its peer port is free."""
+    return cluster.port + 1000
+
+
+def support_listener(cluster: Cluster) -> dict[str, str]:
+    return {"127.0.0.1:8444": f"127.0.0.1:{support_port(cluster)}", "10.8.0.0/16": "127.0.0.1/32"}
+
+
 def start_haproxy(cluster: Cluster, certificate: Path, key: Path, changes: dict[str, str] | None = None) -> None:
     both = cluster.directory / "front-with-key.pem"
     both.write_text(certificate.read_text() + key.read_text())
@@ -48,6 +57,7 @@ def start_haproxy(cluster: Cluster, certificate: Path, key: Path, changes: dict[
         "bind :443": f"bind 127.0.0.1:{cluster.port}",
         "/etc/haproxy/verdict.example.pem": str(both),
         "/etc/haproxy/verdict-ca.pem": str(cluster.ca),
+        **support_listener(cluster),
     } | (changes or {})
     path = cluster.directory / "haproxy.cfg"
     path.write_text(substitute(Path("cluster/examples/haproxy.cfg").read_text(), local | cluster.addresses))
@@ -65,6 +75,7 @@ def start_nginx(cluster: Cluster, certificate: Path, key: Path) -> None:
         "/etc/nginx/verdict.example.key": str(key),
         "/etc/nginx/verdict-ca.pem": str(cluster.ca),
         "http {": "http {" + "".join(f" {kind}_temp_path {cluster.directory}/{kind};" for kind in kinds),
+        **support_listener(cluster),
     }
     path = cluster.directory / "nginx.conf"
     path.write_text(substitute(Path("cluster/examples/nginx.conf").read_text(), local | cluster.addresses))
@@ -149,7 +160,7 @@ def load(clients: list[Client]) -> Iterator[None]:
 
 
 def check_private_paths(client: Client) -> None:
-    paths = "/ /metrics /livez /readyz /routez /v1/cluster /v1/cluster/leader /v1/backups //metrics"
+    paths = "/ /console/ /metrics /livez /readyz /routez /v1/cluster /v1/cluster/leader /v1/backups //metrics"
     client.responses.clear()
     for path in [*paths.split(), "/v1/backups/..%2fattempts%2fa"]:
         assert client.send("GET", path, {})[0] == 404, path
@@ -175,6 +186,45 @@ def check_subjects(cluster: Cluster, client: Client) -> None:
         assert client.send(method, f"{attempt}/{part}", {})[0] == 401, part
     wait_until("the requests are logged", lambda: "/evidence" in balancer_logs(cluster))
     assert "/v1/subjects/-" in balancer_logs(cluster) and SUBJECT not in balancer_logs(cluster)
+
+
+def check_support(cluster: Cluster, tls: ssl.SSLContext) -> None:
+    """The internal listener passes the console, reads and unlocks, and nothing else even for an operator."""
+
+    def connect(source: str) -> Client:
+        client = Client(cluster, tls)
+        client.connection = http.client.HTTPSConnection(
+            "127.0.0.1", support_port(cluster), timeout=60, context=tls, source_address=(source, 0)
+        )
+        return client
+
+    staff, subject = connect("127.0.0.1"), f"subjects/team%2F{SUBJECT}"
+    assert [staff.send("GET", path, {})[0] for path in ("/", "/console/", "/console/main.js")] == [308, 200, 200]
+    staff.call("operate", "POST", f"/v1/{subject}/unlock", "{}")
+    for path in (subject, f"attempts?subject={SUBJECT}", "attempts/va_first", "attempts/va_first/timeline"):
+        staff.call("read", "GET", f"/v1/{path}")
+    for path in ("attempts/va_first/evidence", "feed", "alerts", "summary", "cluster", "carriers", "webhooks"):
+        assert staff.send("GET", f"/v1/{path}", {})[0] == 401, path
+    # The console's search sends this.
+    assert staff.send("GET", f"/v1/attempts/{SUBJECT}", {})[0] == 401
+    assert len(staff.responses) == 1, f"the console changes nodes: {staff.responses}"
+    staff.responses.clear()
+    refused = {
+        "GET": "/metrics /v1/backups/1/log /v1/callbacks/twilio/va_first /console/../metrics",
+        "PUT": "/v1/attempts/va_new",
+        "POST": f"/v1/{subject}/erase /v1/{subject}/erase?/unlock /v1/attempts/va_first/erase /v1/attempts/va_new "
+        "/v1/attempts/va_first/callbacks /v1/backups /v1/cluster/leader /v1/webhooks/crm/replay",
+        "DELETE": "/v1/cluster/members/3",
+    }
+    for method, paths in refused.items():
+        for path in paths.split():
+            assert staff.send(method, path, {"Authorization": f"Bearer {staff.tokens['operate']}"})[0] == 404, path
+    assert set(staff.responses) == {None}, "an operator's request reached a node"
+    # From outside the staff's network, HAProxy closes the connection.
+    with contextlib.suppress(ConnectionError, ssl.SSLError):
+        assert connect("127.0.0.2").send("GET", "/console/", {})[0] == 403
+    wait_until("the requests are logged", lambda: "/members/3" in balancer_logs(cluster))
+    assert SUBJECT not in balancer_logs(cluster)
 
 
 def balancer_logs(cluster: Cluster) -> str:
@@ -252,6 +302,7 @@ def main(balancer: str) -> None:
         check_private_paths(client)
         client.verify("va_first")
         check_subjects(cluster, client)
+        check_support(cluster, tls)
         client.connection.close()
         check_waiting(cluster, tls)
 
@@ -266,6 +317,10 @@ def main(balancer: str) -> None:
         for _ in range(30):
             client.enter_code("va_first")
             time.sleep(0.1)
+
+        staff = Client(cluster, tls)
+        staff.connection.port = support_port(cluster)
+        wait_until("support reaches the last node", lambda: staff.send("GET", "/console/", {})[0] == 200)
 
         logs = balancer_logs(cluster)
         assert "/v1/callbacks/twilio/va_first" in logs and CODE not in logs

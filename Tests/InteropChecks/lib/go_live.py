@@ -29,6 +29,7 @@ ACCOUNT = {
     "API_KEY_SID": "SK" + "2" * 32,
     "API_KEY_SECRET": "3" * 32,
     "AUTH_TOKEN": "4" * 32,
+    "SUPPORT_TOKEN": "5" * 64,
 }
 # The only difference from the page: no request may go to the vendor.
 LOCAL_API = {'provider: "twilio",': f'provider: "twilio", api: "http://{CARRIER[0]}:{CARRIER[1]}",'}
