@@ -96,7 +96,7 @@ class Check:
         page.sees("No outcomes yet")
         page.press("Alerts")
         page.sees("No alerts yet")
-        assert page.run("return [localStorage.length, document.cookie, sessionStorage.length]") == [0, "", 1]
+        assert page.run("return [localStorage.length, document.cookie, sessionStorage.length]") == [0, "", 2]
 
     def idle(self) -> None:
         page = self.page
@@ -107,10 +107,13 @@ class Check:
         page.look("cluster-idle")
         # The node's clock is right, so the page gets a note by an edited response.
         note = {"code": "retention_delayed", "severity": "note", "text": "retention waits", "remedy": MARKUP}
+        note |= {"since": "2020-06-15T12:00:00.000Z", "attempt": "va_named"}
         script = """const [parse, note] = [JSON.parse, arguments[0]];
             JSON.parse = (text) => parse(text, (key, value) => (key === "findings" ? [note] : value));"""
         page.run(script, note)
         page.sees("Retention waits.", f"{MARKUP}.", "retention_delayed", within=".finding.note[data-severity=note]")
+        page.sees("note since", "Jun 2020", within=".finding small")
+        page.sees("va_named", within=".finding a[href='#/attempts/va_named']")
         page.sees("No problems found", "docs/reference/findings.md")
         page.driver.refresh()
 
@@ -137,7 +140,8 @@ class Check:
         self.report("va_1", "outcome", outcome="rejected", channel="app")
         page.sees("a later report contradicts it", within=".sentence")
         page.sees("This outcome is disputed", "Client ingest claimed rejected at", "stays verified", within=".notice")
-        page.sees("Verified at", "by call a84b4c…mple (client ingest); a second call was turned", within=".sentence")
+        page.sees("Verified at", "the person entered the right code; a second call was turned", within=".sentence")
+        page.sees("Decided by\ncall a84b4c…mple (client ingest)", "disputed", within=".facts")
         page.sees("Call CA2", "received in ap-south", "Channel app", within=".lane h3")
         kinds = ("deciding", "accepted", "stale", "late", "contradicted", "mismatched", "repeat")
         wait_until("every kind is drawn", lambda: all(page.count(f".track .{kind}") for kind in kinds))
@@ -242,7 +246,7 @@ class Check:
         self.start_at("2020-01-01T00:00")
         page.sees("1 of the first 5")
         page.press("va_")
-        page.sees("Rejected as fraud", "reported fraud", within=".sentence")
+        page.sees("Rejected as fraud", "pressed the key that reports fraud", within=".sentence")
         page.driver.back()
         page.sees("1 of the first 5")
         assert self.controls() == ["fraud", "", "payment", "2020-01-01T00:00"], self.controls()
@@ -263,7 +267,7 @@ class Check:
         page.press("Key ignored")
         page.sees("answered no prompt", "Given the prompt", within=".details")
         self.report("va_5", "digits", call="CA5", sequence=2, digits="1")
-        page.sees("Verified at", within=".sentence")
+        page.sees("Verified at", "the person pressed the key that approves", within=".sentence")
         page.sees("Approval key pressed", within=".lane")
         assert not page.count(".notice.bad, .fraud") and "digits" not in page.text(".label").lower()
         self.report("va_5", "digits", call="CA5", sequence=3, digits="9")
@@ -360,6 +364,8 @@ class Check:
         page.sees("webhook ledger. The delivery has not succeeded, and will be retried", within=".undelivered")
         assert page.count(".undelivered") == 2, page.text(".undelivered")
         page.look("attempt-undelivered")
+        page.press("webhook ledger")
+        page.sees("ledger", "Undelivered\n1 outcome", "for a retry\n1", within="section:nth-child(2)")
         self.go("attempts/va_flying")
         page.driver.refresh()
         page.sees("webhook mailer. The webhook is paused", within=".undelivered")
@@ -404,7 +410,7 @@ class Check:
         heard = self.api("GET", "attempts/va_otp/timeline", role="read")["entries"][-1]["call"]
         self.report("va_otp", "digits", call=heard, sequence=9, digits=opened["challenge"]["digits"])
         self.go("attempts/va_otp")
-        page.sees("otp (speak)", "Asked to hear the code", "Right code entered", "by client ingest for call")
+        page.sees("otp (speak)", "Asked to hear the code", "Right code entered", "by\nclient ingest for call")
         page.type("//button[.//strong[. = 'Answered']]", " ")
         page.sees("Told how to hear the code", within=".details")
         page.look("attempt-speak")
@@ -415,7 +421,7 @@ class Check:
         page.sees("no code to compare", within=".details")
         assert "Tries left" not in page.text()
         self.report("va_8", "outcome", outcome="verified")
-        page.sees("by client ingest", within=".sentence")
+        page.sees("an application reported this result", "Decided by\nclient ingest")
 
     def agent(self):
         page = self.page
@@ -429,7 +435,7 @@ class Check:
             page.sees("without a proof", f"Sent to the agent at {AGENT}", within=".details")
             assert page.count(".track .transferred") == page.count(".tag.transferred") == 1
         self.report("va_10", "outcome", outcome="verified", channel="agent")
-        page.sees("by the agent channel (client ingest); the caller was transferred", within=".sentence")
+        page.sees("an agent reported this result; the caller was transferred", within=".sentence")
         page.look("attempt-agent")
         self.api("PUT", "attempts/va_11", {"flow": "help", "challenge": {"digits": "482913"}})
         self.report("va_11", "agent", call="CA11")
@@ -454,7 +460,7 @@ class Check:
         page.sees("Dial 1: refused", "status 429", "Call CAdial1", "Dial 2: placed", "through spare", within=".lane")
         self.report("va_failover", "answered", call="CAdial1")
         self.report("va_failover", "digits", call="CAdial1", sequence=1, digits="482913")
-        page.sees("Verified at", "by call CAdial1", within=".sentence")
+        page.sees("Verified at", "Decided by\ncall CAdial1")
         page.look("attempt-failover")
         dial("va_declined", DECLINED)
         page.sees("the call was not placed", "carrier spare did not take the call (status 402)", within=".sentence")
@@ -607,7 +613,7 @@ class Check:
                 self.confirm()
             page.sees(f"★ {target}, leader")
         self.cluster.stop(3, signal.SIGKILL)
-        page.sees("Node 3 cannot be reached.", "cluster/start 3 --data DIR", "broken")
+        page.sees("Node 3 cannot be reached in ap-south at ", "broken")
         page.sees(f"★ {wait_until('another node leads', lambda: self.leader() % 3)}, leader")
         page.look("cluster-degraded")
         # For the next step, which finds it open.
@@ -615,7 +621,7 @@ class Check:
         self.cluster.stop(2, signal.SIGKILL)
         page.sees("This node has no majority", within=".finding.bad[data-severity=critical]")
         self.reopen_cluster()
-        page.sees("This node has no majority", "Node 2 cannot be reached.", "Node 1 · us-east")
+        page.sees("This node has no majority", "Node 2 cannot be reached", "Node 1 · us-east")
         page.sees("The last hour is unavailable", within=".hour")
         page.look("cluster-no-majority")
         self.go("attempts/va_1")

@@ -18,8 +18,10 @@
  * @property {string} [dial_extension] masked
  * @property {string} [fraud_reported_at] also after a report that came too late to decide it
  * @property {Grounds & {decided_at: string, index: number, verified_call?: string}} [outcome]
- * @property {{index: number, at: string, event: string, claimed: string, client?: string}[]} [disputes] never empty
+ * @property {Dispute[]} [disputes] never empty
  */
+
+/** @typedef {{index: number, at: string, event: string, claimed: string, client?: string}} Dispute */
 
 /**
  * @typedef {object} Grounds how an outcome came about
@@ -79,6 +81,7 @@
  * @property {number} failures
  * @property {Record<string, number>} [failures_by_flow]
  * @property {Lock[]} [locks]
+ * @property {{flow: string, until: string}[]} [attempt_limits] the flows whose `max_attempts` refuses it now
  */
 
 /**
@@ -109,6 +112,7 @@
  * @property {Link[]} links
  * @property {{as_of: string, sequence: number, open_attempts: number, last_expires_at?: string}} [restored]
  * @property {Finding[]} [findings] the worst first; an older release has none
+ * @property {string[]} [scopes] of the token that asked
  */
 
 /**
@@ -118,6 +122,8 @@
  * @property {string} text a lower-case phrase, as is `remedy`
  * @property {string} remedy
  * @property {string} [command]
+ * @property {string} [since] when this node first saw it
+ * @property {string} [attempt] the one that it names
  */
 
 /**
@@ -151,15 +157,25 @@
  */
 
 const tokenKey = "verdict-token";
+const scopesKey = "verdict-scopes";
 
 export const session = {
   /** @returns {string} */
   token: () => sessionStorage.getItem(tokenKey) || "",
   /** @param {string} token */
   begin: (token) => sessionStorage.setItem(tokenKey, token),
+  /** @param {Cluster} cluster as read with the session's token */
+  noteScopes: ({ scopes = [] }) => sessionStorage.setItem(scopesKey, scopes.join(" ")),
+  /**
+   * This only chooses what to offer; the node checks each request.
+   * @param {string} scope
+   * @returns {boolean}
+   */
+  has: (scope) => (sessionStorage.getItem(scopesKey) || "").split(" ").includes(scope),
   /** @param {string} [reason] why the user must sign in again */
   end(reason = "") {
     sessionStorage.removeItem(tokenKey);
+    sessionStorage.removeItem(scopesKey);
     dispatchEvent(new CustomEvent("signedout", { detail: reason }));
   },
 };

@@ -3,10 +3,10 @@ import { read, request, statusOf } from "./api.js";
 import { deliveryNotice, watchDelivery } from "./delivery.js";
 import { html, show } from "./dom.js";
 import { dayAndClock } from "./format.js";
-import { lockNotice, readIfLocked } from "./locks.js";
-import { sentence } from "./story.js";
+import { readIfLocked, subjectNotices } from "./locks.js";
+import { claim, decider, sentence } from "./story.js";
 import { timeline } from "./timeline.js";
-import { attemptBadges, empty, erasure, facts, failure, keepUpdated, notice } from "./widgets.js";
+import { attemptBadges, empty, erasure, facts, failure, keepUpdated, notice, subjectLink } from "./widgets.js";
 
 /** @typedef {import("./api.js").Attempt} Attempt */
 /** @typedef {{attempt: Attempt, kind?: string, entries: import("./api.js").Entry[], isLocal: boolean}} Loaded */
@@ -35,21 +35,20 @@ async function load(id, signal, isLocal = false) {
 }
 
 /**
- * @param {Attempt} attempt
- * @param {string} [kind]
+ * @param {Loaded} loaded
  * @returns {HTMLElement}
  */
-function about(attempt, kind) {
+function about({ attempt, kind, entries }) {
   const { subject, flow, terminal, language, variables = {} } = attempt;
   const { opened_at: opened, fraud_reported_at: reported, tries_left: tries } = attempt;
-  const link = subject && html("a", { href: `#/subjects/${encodeURIComponent(subject)}` }, html("bdi", {}, subject));
   return facts([
     ["State", attemptBadges(attempt)],
-    ["Subject", link],
+    ["Subject", subject && subjectLink(subject)],
     ["Number", attempt.dial_to],
     ["Extension", attempt.dial_extension],
     ["Flow", kind ? `${flow} (${kind})` : flow],
     ["Opened", opened && dayAndClock(opened)],
+    ["Decided by", decider(entries)],
     ["Fraud reported", reported && dayAndClock(reported)],
     ["Tries left", !terminal && kind !== "confirm" && tries],
     ["Language", language],
@@ -77,10 +76,7 @@ function lateFraudNotice({ state, fraud_reported_at: reported }) {
  */
 function disputeNotice({ state, disputes }) {
   if (!disputes) return null;
-  const claims = disputes.slice(0, 3).map(({ at, event, claimed, client }) => {
-    const claim = event === "digits" ? "sent the right digits" : `claimed ${claimed}`;
-    return ` ${client ? `Client ${client}` : "A sender"} ${claim} at ${dayAndClock(at)}.`;
-  });
+  const claims = disputes.slice(0, 3).map((dispute) => ` ${claim(dispute)} at ${dayAndClock(dispute.at)}.`);
   return notice(
     "warn",
     html("strong", {}, "This outcome is disputed."),
@@ -136,7 +132,7 @@ export function showAttempt(view, signal, id) {
 
   /** @param {HTMLElement} content */
   function draw(content) {
-    const { attempt, kind, entries, isLocal } = loaded;
+    const { attempt, entries, isLocal } = loaded;
     const { prompt } = entries[0];
     /** @param {string} key */
     function toggle(key) {
@@ -157,11 +153,11 @@ export function showAttempt(view, signal, id) {
         lateFraudNotice(attempt),
         disputeNotice(attempt),
         restoreNotice(attempt),
-        locked && lockNotice(locked),
+        locked && subjectNotices(locked),
         undelivered.map(deliveryNotice),
       ),
       html("p", { class: "sentence", role: "status" }, sentence(attempt, entries)),
-      about(attempt, kind),
+      about(loaded),
       html("p", { class: "request" }, prompt && [html("span", { class: "muted" }, "Request "), html("q", {}, prompt)]),
       html(
         "div",

@@ -1,5 +1,5 @@
 // The first page: the findings, each flow's last hour, and the nodes. Only the last hour needs a majority.
-import { request } from "./api.js";
+import { request, session } from "./api.js";
 import { carrierSection } from "./carriers.js";
 import { diagram } from "./diagram.js";
 import { html, show } from "./dom.js";
@@ -76,6 +76,8 @@ export function showCluster(view, signal) {
       // A node that does not serve refuses this, and its findings matter more.
       request("carriers", { signal, seconds: 5 }).catch(() => ({ carriers: [] })),
     ]);
+    // A reload of the secrets can change them.
+    if (!signal.aborted) session.noteScopes(cluster);
     draw = () =>
       show(
         content,

@@ -2,6 +2,7 @@
 import { request, session, statusOf } from "./api.js";
 import { showAttempt } from "./attempt.js";
 import { showCluster } from "./cluster.js";
+import { showDisputes } from "./disputes.js";
 import { html, show } from "./dom.js";
 import { showFeed } from "./feed.js";
 import { showSearch, showSubject } from "./search.js";
@@ -17,6 +18,7 @@ const areas = [
   ["", showCluster],
   ["summary", showSummary],
   ["outcomes", (view, signal, query) => showFeed(view, signal, outcomes, query)],
+  ["disputes", showDisputes],
   ["alerts", (view, signal, query) => showFeed(view, signal, alerts, query)],
   ["webhooks", showWebhooks],
   ["attempts", showAttempt],
@@ -37,6 +39,7 @@ const tabs = [
   ["#/", "Cluster"],
   ["#/summary", "Summary"],
   ["#/outcomes", "Outcomes"],
+  ["#/disputes", "Disputes"],
   ["#/alerts", "Alerts"],
   ["#/webhooks", "Webhooks"],
 ].map(([href, label]) => html("a", { href }, label));
@@ -65,7 +68,7 @@ function showSignIn(reason) {
     event.preventDefault();
     const given = token.value.trim();
     try {
-      await request("cluster", { token: given || " " });
+      session.noteScopes(await request("cluster", { token: given || " " }));
       session.begin(given);
       route();
     } catch (error) {

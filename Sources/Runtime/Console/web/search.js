@@ -2,7 +2,7 @@
 import { read, statusOf } from "./api.js";
 import { html, show } from "./dom.js";
 import { dayAndClock } from "./format.js";
-import { lockNotice, readIfLocked } from "./locks.js";
+import { readIfLocked, subjectNotices } from "./locks.js";
 import { attemptBadges, attemptLink, empty, erasure, failure, keepUpdated, table } from "./widgets.js";
 
 /** @typedef {import("./api.js").Attempt} Attempt */
@@ -64,7 +64,7 @@ export async function showSearch(view, signal, text) {
   show(
     content,
     errors.length > 0 && failure(errors[0]),
-    locked && lockNotice(locked, () => dispatchEvent(new Event("hashchange"))),
+    locked && subjectNotices(locked, () => dispatchEvent(new Event("hashchange"))),
     byID.length > 0 && [html("h2", {}, "Attempt with this ID"), list(byID)],
     byCall.length > 0 && [html("h2", {}, "Attempts of this call"), list(byCall)],
     bySubject.length > 0 && [html("h2", {}, "Latest attempts of this subject"), list(bySubject), html("p", {}, all)],
@@ -106,7 +106,7 @@ export function showSubject(view, signal, subject) {
     }
     show(
       content,
-      state && lockNotice(state),
+      state && subjectNotices(state),
       attempts.length ? list(attempts) : empty("This subject has no attempts."),
       html("div", { class: "actions" }, position.cursor && turn("Newest", {}), next && turn("Older", { cursor: next })),
       html("div", { class: "actions" }, erasure("subject", subject)),

@@ -325,11 +325,50 @@ function cause({ state, outcome, erased }, entries) {
     );
     return `: ${isMachine ? "a machine answered" : unanswered[status] || "nobody answered the call"}`;
   }
-  if (deciding.code === "fraud") return `: ${sender(deciding)} reported fraud`;
+  if (deciding.code === "fraud") return ": the person pressed the key that reports fraud";
   if (deciding.code === "locked") return ": the subject was locked";
-  if (outcome && outcome.cause === "locked") return `: ${sender(deciding)} used the subject's last guess`;
-  if (deciding.code === "wrong") return `: ${sender(deciding)} used the last try on ${input(deciding).wrong}`;
-  return ` by ${sender(deciding)}`;
+  if (outcome && outcome.cause === "locked") return ": the person used the subject's last guess";
+  if (deciding.code === "wrong") return `: the person used the last try on ${input(deciding).wrong}`;
+  if (deciding.code === "right") return `: the person ${success(deciding)}`;
+  // Verdict does not know what the person did to bring about a client's report.
+  if (deciding.event === "outcome") return `: ${reporter(deciding)} reported this result`;
+  return deciding.event === "cancel" ? `: ${reporter(deciding)} withdrew the request` : ` by ${sender(deciding)}`;
+}
+
+/**
+ * @param {Entry} entry with the right digits
+ * @returns {string} what the person did
+ */
+function success({ kind, takesOneKey }) {
+  if (kind === "approve") return takesOneKey ? "pressed the key that approves" : "entered the digits that approve";
+  return "entered the right code";
+}
+
+/**
+ * @param {Entry} entry
+ * @returns {string}
+ */
+function reporter({ channel = "voice" }) {
+  if (channel === "agent") return "an agent";
+  return channel === "voice" ? "an application" : `the ${channel} channel`;
+}
+
+/**
+ * @param {Entry[]} entries
+ * @returns {string} the sender of the deciding callback, if a callback decided
+ */
+export function decider(entries) {
+  const deciding = entries.find(decides);
+  return deciding && deciding.channel ? sender(deciding) : "";
+}
+
+/**
+ * @param {import("./api.js").Dispute} dispute
+ * @returns {string}
+ */
+export function claim({ event, claimed, client }) {
+  const what = event === "digits" ? "sent the right digits" : `claimed ${claimed}`;
+  return `${client ? `Client ${client}` : "A sender"} ${what}`;
 }
 
 /**

@@ -21,6 +21,20 @@ const shapes = {
   occurred: "M-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0-7 0Z",
   received: "M0-8V8",
 };
+/** @type {Record<string, string>} the legend's words for each shape, in its order */
+const meanings = {
+  occurred: "occurred",
+  received: "received",
+  accepted: "accepted",
+  deciding: "decided the attempt",
+  transferred: "transferred to an agent",
+  repeat: "repeated",
+  routine: "routine hang-up or cancel",
+  late: "late: after the decision",
+  stale: "stale: its call had moved on",
+  contradicted: "contradicted: claims another outcome",
+  mismatched: "mismatched: a repeat with other content",
+};
 
 /**
  * @param {Entry} entry
@@ -157,22 +171,33 @@ function lanesOf(entries) {
   return lanes;
 }
 
-/** @returns {HTMLElement} */
-function legend() {
-  const committed = ["deciding", "accepted", "routine", "late", "stale", "contradicted", "mismatched"];
-  /** @param {string[]} names */
-  const group = (...names) =>
-    names.map((name) => html("span", {}, svg("svg", { "aria-hidden": "true" }, marker(name, 50)), name));
+/**
+ * Explains only the symbols that these entries have.
+ * @param {Entry[]} entries
+ * @returns {HTMLElement}
+ */
+function legend(entries) {
+  const used = new Set(
+    entries.flatMap((entry) => [
+      shapeOf(entry),
+      entry.occurred_at && "occurred",
+      entry.received_at && "received",
+      entry.last_repeat_at && "repeat",
+    ]),
+  );
+  const symbols = Object.entries(meanings)
+    .filter(([name]) => used.has(name))
+    .map(([name, meaning]) => html("span", {}, svg("svg", { "aria-hidden": "true" }, marker(name, 50)), meaning));
   return html(
     "div",
     { class: "legend" },
-    html("p", {}, group("occurred", "received", "repeat", "transferred")),
-    html("p", {}, "Committed as", group(...committed)),
+    html("p", {}, symbols),
     html(
       "p",
       {},
-      `Times are in ${timeZone()}, and long gaps are shortened. The long line marks the decision.`,
-      " A hang-up or cancel after it is routine. Select an event for its details.",
+      `Times are in ${timeZone()}, and long gaps are shortened.`,
+      used.has("deciding") && " The long line marks the decision.",
+      " Select an event for its details.",
     ),
   );
 }
@@ -226,6 +251,6 @@ export function timeline(entries, selected, toggle) {
     { class: `card timeline ${deciding ? deciding.state_after : "open"}` },
     ruler(axis),
     lanes,
-    legend(),
+    legend(entries),
   );
 }

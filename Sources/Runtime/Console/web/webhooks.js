@@ -1,4 +1,4 @@
-// The webhook endpoints, with their lag, last error and dead letters.
+// The webhook endpoints, with their undelivered items, last error and dead letters.
 import { read } from "./api.js";
 import { html, show } from "./dom.js";
 import { capitalized, count, dayAndClock } from "./format.js";
@@ -48,7 +48,9 @@ function card(webhook, items) {
     facts([
       ["Destination", webhook.destination],
       ["Stream", webhook.stream],
-      ["Lag", count(webhook.lag, stream.noun)],
+      // The cursor passes an item at its first try, so `lag` alone is 0 while the receiver fails.
+      ["Undelivered", count(webhook.lag + webhook.retries + dead, stream.noun)],
+      ["Not tried yet", webhook.lag],
       ["Waiting for a retry", webhook.retries],
       ["Dead letters", dead],
       ["Last error", error ? `${error} (${dayAndClock(errorAt || 0)})` : "none"],

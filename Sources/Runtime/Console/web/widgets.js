@@ -1,5 +1,5 @@
 // The parts that several views share.
-import { request, statusOf } from "./api.js";
+import { request, session, statusOf } from "./api.js";
 import { causeInWords } from "./causes.js";
 import { html, show } from "./dom.js";
 
@@ -57,8 +57,18 @@ export function stateBadges(state, { reason, cause = reason, after_restore: isAf
  * @param {import("./api.js").Attempt} attempt
  * @returns {HTMLElement}
  */
-export function attemptBadges({ state, outcome, fraud_reported_at: reported }) {
-  return stateBadges(state, reported ? { ...outcome, reason: "fraud" } : outcome || {});
+export function attemptBadges({ state, outcome, fraud_reported_at: reported, disputes }) {
+  const badges = stateBadges(state, reported ? { ...outcome, reason: "fraud" } : outcome || {});
+  if (disputes) badges.append(html("span", { class: "badge warn" }, "disputed"));
+  return badges;
+}
+
+/**
+ * @param {string} subject
+ * @returns {HTMLElement}
+ */
+export function subjectLink(subject) {
+  return html("a", { href: `#/subjects/${encodeURIComponent(subject)}` }, html("bdi", {}, subject));
 }
 
 /**
@@ -195,14 +205,37 @@ export function keepUpdated(view, signal, update) {
 }
 
 /**
- * A button that asks for confirmation and an operate token, and then posts. The token is not kept.
- * @param {{label: string, question: string, effect: string, path: string, body?: object}} action
- * @param {(response: any) => string} warn gives a warning that keeps the dialog open, if any
- * @returns {HTMLElement}
+ * @typedef {object} Action
+ * @property {string} label
+ * @property {string} question
+ * @property {string} effect
+ * @property {string} path
+ * @property {object} [body]
+ * @property {string} [scope] a narrower scope than `operate` that allows it too
+ * @property {boolean} [isRepeatable] it is offered again after a warning
+ * @property {() => void} [done] runs when the dialog closes after a success
  */
-export function operation({ label, question, effect, path, body = {} }, warn = () => "") {
+
+/**
+ * A button that asks for confirmation, and then posts.
+ * Unless the session has the action's own scope, it also asks for an operate token, which is not kept.
+ * @param {Action} action
+ * @param {(response: any) => string} warn gives a warning that keeps the dialog open, if any
+ * @returns {HTMLElement | null} null for support staff, if it is an operator's action
+ */
+export function operation({ label, question, effect, path, body = {}, scope, isRepeatable, done }, warn = () => "") {
+  const isAllowed = scope !== undefined && session.has(scope);
+  // An operator may sign in with `read` alone, so only `unlock` tells that there is no operate token at hand.
+  if (!isAllowed && session.has("unlock") && !session.has("operate")) return null;
   function ask() {
     const token = html("input", { type: "password", autocomplete: "off" });
+    const heading = html("h2", {}, question);
+    const explanation = html(
+      "div",
+      {},
+      html("p", {}, effect),
+      !isAllowed && html("label", {}, "Token with the scope “operate” (empty: your own)", token),
+    );
     const status = html("div");
     const confirm = html("button", { class: "primary" }, label);
     /** @param {Event} event */
@@ -211,16 +244,21 @@ export function operation({ label, question, effect, path, body = {} }, warn = (
       confirm.disabled = true;
       try {
         const warning = warn(await request(path, { token: token.value.trim(), body }));
+        if (done) dialog.addEventListener("close", done);
         if (!warning) return dialog.close();
         show(status, notice("warn", warning));
         cancel.textContent = "Close";
         confirm.disabled = false;
         cancel.focus();
+        if (isRepeatable) return;
+        heading.textContent = "Done";
+        explanation.remove();
+        confirm.remove();
       } catch (error) {
-        const isRefused = [401, 403].includes(statusOf(error));
-        show(status, isRefused ? notice("bad", "This needs a valid token with the scope “operate”.") : failure(error));
+        const refusal = `This needs a valid token with the scope “${isAllowed ? scope : "operate"}”.`;
+        show(status, [401, 403].includes(statusOf(error)) ? notice("bad", refusal) : failure(error));
         confirm.disabled = false;
-        token.focus();
+        (isAllowed ? confirm : token).focus();
       }
     }
     const cancel = html("button", { type: "button", click: () => dialog.close() }, "Cancel");
@@ -228,26 +266,18 @@ export function operation({ label, question, effect, path, body = {} }, warn = (
     const dialog = html(
       "dialog",
       { "aria-label": question, close: () => dialog.remove() },
-      html(
-        "form",
-        { submit },
-        html("h2", {}, question),
-        html("p", {}, effect),
-        html("label", {}, "Token with the scope “operate” (empty: your own)", token),
-        status,
-        html("div", { class: "actions" }, cancel, confirm),
-      ),
+      html("form", { submit }, heading, explanation, status, html("div", { class: "actions" }, cancel, confirm)),
     );
     document.body.append(dialog);
     dialog.showModal();
   }
-  return html("button", { type: "button", click: ask, "data-key": `${path} ${JSON.stringify(body)}` }, label);
+  return html("button", { type: "button", click: ask, "data-key": `${path} ${JSON.stringify(body)} ${effect}` }, label);
 }
 
 /**
  * @param {"attempt" | "subject"} kind
  * @param {string} name
- * @returns {HTMLElement}
+ * @returns {HTMLElement | null}
  */
 export function erasure(kind, name) {
   const kept = kind === "subject" ? "Its locks end, and each of its attempts keeps" : "It keeps";
@@ -258,6 +288,7 @@ export function erasure(kind, name) {
       `${kept} only the ID, flow, outcome and time. This cannot be undone. ` +
       "The bytes leave the nodes’ disks later. Backups and exported evidence are not reached.",
     path: `${kind}s/${encodeURIComponent(name)}/erase`,
+    isRepeatable: true,
   };
   return operation(action, ({ behind }) =>
     behind ? `Erased, but node ${behind.join(" and node ")} may still show the data. Repeat to check again.` : "",
