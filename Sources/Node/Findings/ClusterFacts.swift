@@ -4,8 +4,9 @@ package struct ClusterFacts: Sendable {
         package let number: Int
         package var isVoter = true
         package var isReachable = false
-        /// It is part of a cluster on one machine.
-        package var isLocal = false
+        package var region: String?
+        /// The origin of its API.
+        package var http: String?
         package var role, condition, disk: String?
         package var isCaughtUp: Bool?
         package var slowSyncMilliseconds: UInt64?
@@ -20,6 +21,8 @@ package struct ClusterFacts: Sendable {
 
         package init(number: Int) { self.number = number }
 
+        /// It is part of a cluster on one machine.
+        var isLocal: Bool { http?.firstRange(of: "//127.0.0.1:") != nil }
         var isAdmitted: Bool { !["forming", "excluded"].contains(condition) && refusal == nil }
     }
 
@@ -36,6 +39,11 @@ package struct ClusterFacts: Sendable {
         package var lastError: String?
 
         package init(name: String) { self.name = name }
+
+        /// `lag` alone leaves out every item that has been tried.
+        package var undelivered: UInt64 {
+            UInt64(clamping: Int128(lag) + Int128(retries) + Int128(deadLetters))
+        }
     }
 
     /// The node whose view this is; `nil` for `verdict status`, which asks all.
@@ -54,6 +62,7 @@ package struct ClusterFacts: Sendable {
     package var logTimeLeadMilliseconds: UInt64 = 0
     package var retentionDelaySeconds: UInt64 = 0
     package var webhooks: [Webhook] = []
+    package var localSetup: LocalSetup?
 
     package init() {}
 

@@ -13,10 +13,21 @@ extension Diagnosis {
             _ severity: Finding.Severity,
             _ text: String,
             remedy: String,
-            command: String? = nil
+            command: String? = nil,
+            subject: String? = nil
         ) {
             let text = "node \(node)\(text)"
-            all.append(Finding(code, severity, text, remedy: remedy, command: command, node: node))
+            all.append(
+                Finding(
+                    code,
+                    severity,
+                    text,
+                    remedy: remedy,
+                    command: command,
+                    node: node,
+                    subject: subject
+                )
+            )
         }
     }
 
@@ -105,14 +116,16 @@ extension Diagnosis {
                 .signaturesRefused,
                 refused.reason == "missing_header" ? .note : .warning,
                 " refused \(count(refused.count, "signature")) of \(refused.provider) (\(refused.reason)), the last at \(refused.lastAt)",
-                remedy: "check providers.\(refused.provider) and public"
+                remedy: "check providers.\(refused.provider) and public",
+                subject: "\(refused.provider) \(refused.reason)"
             )
         }
         return symptoms(of: local) + found.all
     }
 
     static func findings(of node: ClusterFacts.Node, in cluster: ClusterFacts) -> [Finding] {
-        var found = NodeFindings(node: node.number, all: condition(of: node))
+        var found = NodeFindings(node: node.number, all: release(of: node, in: cluster))
+        found.all += condition(of: node, isOutdated: !found.all.isEmpty)
         // An excluded node refuses all others, but its own finding says why.
         let refuser = cluster.nodes.first { $0.number == node.refusal?.by }
         let isEcho = refuser?.condition == "excluded" && node.condition != "excluded"
@@ -124,14 +137,17 @@ extension Diagnosis {
                 remedy: "see \"A node is excluded\" in docs/operate/troubleshoot-nodes.md"
             )
         } else if !cluster.isHeard(node), cluster.nodes.contains(where: \.isReachable) {
+            let region = node.region.map { " in \($0)" } ?? ""
+            let address = node.http.map { " at \($0)" } ?? ""
             found.add(
                 .nodeUnreachable,
                 .warning,
-                " cannot be reached"
+                " cannot be reached\(region)\(address)"
                     + (node.hasExpiredCertificate ? ", and its certificate has expired" : ""),
                 remedy: "stop no other node, check its host and the network, and start it",
                 command: node.isLocal
-                    ? "cluster/start \(node.number) --data DIR" : "sudo systemctl start verdict"
+                    ? cluster.localSetup?.command(starting: node.number)
+                    : "sudo systemctl start verdict"
             )
         }
         if cluster.leader != nil, node.condition == "healthy", node.isCaughtUp == false {
@@ -163,7 +179,21 @@ extension Diagnosis {
         return found.all + disk(of: node)
     }
 
-    static func condition(of node: ClusterFacts.Node) -> [Finding] {
+    private static func release(of node: ClusterFacts.Node, in cluster: ClusterFacts) -> [Finding] {
+        guard node.isReachable, let release = node.release, release.level < cluster.level else {
+            return []
+        }
+        var found = NodeFindings(node: node.number)
+        found.add(
+            .nodeOutdated,
+            .warning,
+            " runs \(release.version), which lacks the cluster's level \(cluster.level), so it cannot catch up",
+            remedy: "install the other nodes' release on its host, and restart it"
+        )
+        return found.all
+    }
+
+    static func condition(of node: ClusterFacts.Node, isOutdated: Bool = false) -> [Finding] {
         guard node.isReachable, let condition = node.condition else { return [] }
         let remedy: String
         var command: String?
@@ -172,8 +202,10 @@ extension Diagnosis {
         case "forming" where node.isVoter: remedy = "start the other nodes of its new cluster"
         case "forming":
             remedy = "add it to the cluster"
-            command = "verdict member add"
+            command = "verdict member add --node \(node.number)"
         case "excluded": remedy = "put its data directory back, or readmit it"
+        case "repairing" where isOutdated:
+            remedy = "upgrade it, and stop no other node, since it does not vote"
         case "repairing": remedy = "wait, and stop no other node, since it does not vote"
         case "quarantined":
             remedy = "its state has diverged, so rebuild it"

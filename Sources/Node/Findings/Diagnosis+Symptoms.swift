@@ -6,26 +6,51 @@ extension Diagnosis {
     static func symptoms(of local: LocalFacts) -> [Finding] {
         let flows = local.flows.filter(\.value.isFailing).sorted { $0.key < $1.key }
         let failing = flows.map { flow, results in
-            Finding(
-                .nobodyVerifies,
-                .critical,
-                "nobody verifies in flow \(flow): at least \(RecentResults.length) attempts in a row have failed, mostly with the cause \(results.commonestReason)",
-                remedy: "find out where the calls fail",
-                command: "verdict summary --since 30m --by flow,cause",
-                subject: flow
-            )
+            failure(ofFlow: flow, cause: results.commonestReason, local.carriers)
         }
         let disputed = local.disputes.sorted(by: <).map { flow, attempt in
             Finding(
                 .outcomesDisputed,
                 .warning,
                 "an outcome of flow \(flow) was disputed in the last hour, the newest in attempt \(attempt)",
-                remedy: "find any others in the audit log, and see who claimed what",
-                command: "verdict attempt show \(attempt)",
-                subject: flow
+                remedy: "list the disputes, and see who claimed what",
+                command: "verdict attempt find --disputed",
+                subject: flow,
+                attempt: attempt
             )
         }
-        return failing + disputed + local.carriers.flatMap(findings(of:))
+        let hasSpare = local.carriers.count > 1
+        return failing + disputed + local.carriers.flatMap { findings(of: $0, hasSpare: hasSpare) }
+    }
+
+    private static func failure(
+        ofFlow flow: String,
+        cause: String,
+        _ carriers: [LocalFacts.Carrier]
+    )
+        -> Finding
+    {
+        let refusals = carriers.compactMap { carrier in
+            carrier.lastFailure.map { "carrier \(carrier.name): \($0)" }
+        }
+        let isExplained = cause == "not_placed" && !refusals.isEmpty
+        let explanation = isExplained ? " (\(refusals.joined(separator: "; ")))" : ""
+        return Finding(
+            .nobodyVerifies,
+            .critical,
+            "nobody verifies in flow \(flow): at least \(RecentResults.length) attempts in a row have failed, mostly with the cause \(cause)\(explanation)",
+            remedy: isExplained
+                ? "correct that fault, and then place a test call"
+                : "find out where the calls fail",
+            command: isExplained
+                ? carriers.first { $0.lastFailure != nil }.map(testCommand)
+                : "verdict summary --since 30m --by flow,cause",
+            subject: flow
+        )
+    }
+
+    private static func testCommand(for carrier: LocalFacts.Carrier) -> String {
+        "verdict carrier test NUMBER --carrier \(carrier.name)"
     }
 
     static func symptoms(of cluster: ClusterFacts) -> [Finding] {
@@ -51,7 +76,8 @@ extension Diagnosis {
                     .checkerFailing,
                     .critical,
                     "checker \(name) gives no verdicts: at least \(RecentResults.length) checks in a row have failed",
-                    remedy: "read the error in an attempt's timeline, and repair the checker"
+                    remedy: "read the error in an attempt's timeline, and repair the checker",
+                    subject: name
                 )
             )
         }
@@ -62,7 +88,8 @@ extension Diagnosis {
                     .reloadNeeded,
                     .warning,
                     "node \(leader) leads, but lacks a flow that another node has used, so that flow's items wait for their webhooks",
-                    remedy: "copy the current files to node \(leader), and reload it",
+                    remedy:
+                        "copy the current files to node \(leader), and reload it; if the flow was retired, do that for the node that still has it",
                     node: leader
                 )
             )
@@ -95,7 +122,8 @@ extension Diagnosis {
                     areMany ? .critical : .warning,
                     "webhook \(name) is paused and gets nothing",
                     remedy: "resume it once its receiver is ready",
-                    command: "verdict webhook resume \(name)"
+                    command: "verdict webhook resume \(name)",
+                    subject: name
                 )
             )
         } else if areMany, deliveries.isFailing || isStalled {
@@ -103,9 +131,11 @@ extension Diagnosis {
                 Finding(
                     .outcomesUndelivered,
                     .critical,
-                    "nothing is delivered to webhook \(name)" + error(of: webhook),
+                    "nothing is delivered to webhook \(name)\(error(of: webhook)); "
+                        + count(webhook.undelivered, "item is", "items are") + " undelivered",
                     remedy: "fix its receiver, and then retry at once",
-                    command: "verdict webhook resume \(name)"
+                    command: "verdict webhook resume \(name)",
+                    subject: name
                 )
             )
         } else if webhook.retries > 0 || webhook.lag > longLag {
@@ -116,7 +146,8 @@ extension Diagnosis {
                     "webhook \(name) has not been given \(count(waiting, "item"))"
                         + (webhook.retries > 0 ? error(of: webhook) : ""),
                     remedy: "check its receiver, and then retry at once",
-                    command: "verdict webhook resume \(name)"
+                    command: "verdict webhook resume \(name)",
+                    subject: name
                 )
             )
         }
@@ -126,7 +157,8 @@ extension Diagnosis {
             .warning,
             "webhook \(name) has \(count(webhook.deadLetters, "dead letter"))",
             remedy: "fix its receiver, and then send them again",
-            command: "verdict webhook replay \(name)"
+            command: "verdict webhook replay \(name)",
+            subject: name
         )
         return found + [deadLetters]
     }
@@ -135,7 +167,7 @@ extension Diagnosis {
         webhook.lastError.map { ": \($0)" } ?? ""
     }
 
-    private static func findings(of carrier: LocalFacts.Carrier) -> [Finding] {
+    private static func findings(of carrier: LocalFacts.Carrier, hasSpare: Bool) -> [Finding] {
         var found: [Finding] = []
         func add(_ code: FindingCode, _ text: String, remedy: String, command: String? = nil) {
             let text = "carrier \(carrier.name): \(text)"
@@ -150,15 +182,20 @@ extension Diagnosis {
                 )
             )
         }
-        let test = "verdict carrier test NUMBER --carrier \(carrier.name)"
+        let test = testCommand(for: carrier)
         var faults: [String] = []
         if let dials = carrier.dials, dials.failed > 0 {
             faults.append(
                 "\(dials.failed) of its last \(dials.recent) dials were refused or unknown"
+                    + (carrier.lastFailure.map { " (the newest: \($0))" } ?? "")
             )
         }
         if carrier.hasOpenBreaker {
-            faults.append("it is failing, so its circuit breaker prefers any other")
+            faults.append(
+                hasSpare
+                    ? "it is failing, so its circuit breaker prefers any other"
+                    : "it is failing, and there is no other carrier"
+            )
         }
         if !faults.isEmpty {
             add(.carrierFailing, faults.joined(separator: "; "), remedy: "test it", command: test)

@@ -45,8 +45,8 @@ package enum Diagnosis {
             let count = "\(reached) of \(voters.count) voters"
             let text =
                 cluster.observer == nil
-                ? "there is no majority: only \(count) can be reached"
-                : "this node has no majority: it reaches \(count)"
+                ? "there is no majority: only \(count) can be reached, so nobody is verified: opens get 503, and callers are asked to hold"
+                : "this node has no majority: it reaches \(count), so its opens get 503, and its callers are asked to hold or moved to another node"
             let remedy = "start the other nodes, or repair the network"
             return [Finding(.noMajority, .critical, text, remedy: remedy, command: command)]
         }
@@ -85,7 +85,8 @@ package enum Diagnosis {
                 .linkBroken,
                 .warning,
                 "the link between nodes \($0[0]) and \($0[1]) is broken",
-                remedy: "check the network and the peer port's firewall"
+                remedy: "check the network and the peer port's firewall",
+                subject: "\($0)"
             )
         }
     }
@@ -104,7 +105,9 @@ package enum Diagnosis {
             guard witnesses.contains(where: { !$0.reasonsNotToLead.contains(reason) }) else {
                 let text = "\(service) is unreachable from every node, so it may be down"
                 let remedy = "the log of node \(first.number) names it"
-                return [Finding(.serviceUnreachable, .warning, text, remedy: remedy)]
+                return [
+                    Finding(.serviceUnreachable, .warning, text, remedy: remedy, subject: reason)
+                ]
             }
             return failing.map {
                 Finding(
@@ -112,7 +115,8 @@ package enum Diagnosis {
                     .warning,
                     "node \($0.number) avoids leading: it cannot reach \(service)",
                     remedy: "check its egress (proxy, firewall, DNS)",
-                    node: $0.number
+                    node: $0.number,
+                    subject: reason
                 )
             }
         }
@@ -161,7 +165,7 @@ package enum Diagnosis {
         return found
             + cluster.regionWarnings.map {
                 let (text, remedy) = split($0)
-                return Finding(.regionCritical, .note, text, remedy: remedy)
+                return Finding(.regionCritical, .note, text, remedy: remedy, subject: text)
             }
     }
 
@@ -172,11 +176,24 @@ package enum Diagnosis {
             "node \(node.number) "
                 + (node.release.map { "runs \($0.version)" } ?? "does not respond")
         }
+        let progress =
+            "an upgrade to level \(newest) is in progress: \(waiting.joined(separator: ", "))"
+        // In an ordinary upgrade, the cluster has all that its oldest release offers.
+        let oldest = cluster.nodes.compactMap(\.release?.level).min() ?? newest
+        if cluster.level < oldest, oldest < newest {
+            return Finding(
+                .upgradeUnfinished,
+                .warning,
+                "\(progress), and the cluster runs at level \(cluster.level), so flows with newer features get 409",
+                remedy: "install the newest release on every node, and then finish the upgrade",
+                command: "verdict upgrade finish"
+            )
+        }
         guard waiting.isEmpty else {
             return Finding(
                 .upgradeUnfinished,
                 .note,
-                "an upgrade to level \(newest) is in progress: \(waiting.joined(separator: ", "))",
+                progress,
                 remedy: "verdict upgrade finish needs every node"
             )
         }

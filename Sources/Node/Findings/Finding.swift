@@ -10,11 +10,16 @@ package struct Finding: Codable, Hashable, Sendable {
     /// Both are phrases without a capital or a full stop.
     package let text, remedy: String
     package let node: Int?
-    package let command: String?
+    package var command: String?
+    /// When the node that lists it first saw it, in RFC 3339.
+    package var since: String?
+    package var attempt: String?
     /// The flow, carrier or other thing that it is about; only nodes tell each other.
     package var subject: String?
 
-    private enum CodingKeys: CodingKey { case code, severity, text, remedy, node, command }
+    private enum CodingKeys: CodingKey {
+        case code, severity, text, remedy, node, command, since, attempt
+    }
 
     package init(
         code: String,
@@ -39,7 +44,8 @@ package struct Finding: Codable, Hashable, Sendable {
         remedy: String,
         command: String? = nil,
         node: Int? = nil,
-        subject: String? = nil
+        subject: String? = nil,
+        attempt: String? = nil
     ) {
         self.init(
             code: code.rawValue,
@@ -50,6 +56,7 @@ package struct Finding: Codable, Hashable, Sendable {
             command: command
         )
         self.subject = subject
+        self.attempt = attempt
     }
 
     /// For a terminal.
@@ -109,6 +116,7 @@ package enum FindingCode: String, CaseIterable, Sendable {
     case nodeUnreachable = "node_unreachable"
     case nodeRefused = "node_refused"
     case nodeUnhealthy = "node_unhealthy"
+    case nodeOutdated = "node_outdated"
     case nodeBehind = "node_behind"
     case snapshotDownload = "snapshot_download"
     case logIncomplete = "log_incomplete"

@@ -5,6 +5,8 @@ package struct LocalFacts: Sendable {
         package var hasOpenBreaker = false
         /// Set while many of its recent dials fail.
         package var dials: (failed: Int, recent: Int)?
+        /// Why the newest of those dials failed.
+        package var lastFailure: String?
         package var unreportedCalls = 0
         /// Set while its dials wait for longer than usual.
         package var queue: (dials: Int, seconds: Int)?

@@ -151,7 +151,7 @@ class Check:
         self.lead(1)
         self.cancel()
         assert self.await_good()[::4] == ["204", "CN=client"]
-        assert self.await_status("anonymous", "last_error") == "status 400 (sent by node 1)"
+        assert self.await_status("anonymous", "last_error") == "status 400 from the receiver (request sent by node 1)"
         refusal = f"proxy 127.0.0.1:{self.proxy}: refused the tunnel with status 403"
         assert self.await_status("forbidden", "last_error").startswith(refusal)
         self.await_status("gone", "paused")

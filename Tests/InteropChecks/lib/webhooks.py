@@ -129,7 +129,7 @@ class Check:
         for name, error in FAILURES.items():
             wait_until(f"{name} has a dead letter", lambda n=name: self.statuses()[n]["dead_letter_sequences"] == [0])
             assert error in self.statuses()[name]["last_error"], self.statuses()[name]
-            assert "(sent by node " in self.statuses()[name]["last_error"]
+            assert "sent by node " in self.statuses()[name]["last_error"]
         for name in ENDLESS:
             wait_until(f"{name} is tried", lambda n=name: self.statuses()[n]["cursor"] == 1)
             assert self.statuses()[name]["last_error"] is None, self.statuses()[name]

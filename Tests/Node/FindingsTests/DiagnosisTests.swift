@@ -117,6 +117,36 @@ struct DiagnosisTests {
         #expect(codes(cluster).first == "critical no_majority")
     }
 
+    @Test("a stopped node is started in the way that its installation offers")
+    mutating func startCommands() {
+        cluster.nodes[2].isReachable = false
+        cluster.nodes[2].http = "https://10.0.3.1:8443"
+        #expect(Diagnosis.findings(of: cluster)[0].command == "sudo systemctl start verdict")
+        cluster.nodes[2].http = "http://127.0.0.1:8103"
+        let commands = [
+            "/src/.build/release/verdict": "/src/cluster/start 3 --data '/a b'",
+            "/usr/bin/verdict": "verdict serve --config '/a b/node-3.json5'",
+        ]
+        for (program, command) in commands {
+            cluster.localSetup = LocalSetup(directory: "/a b", program: program)
+            #expect(Diagnosis.findings(of: cluster)[0].command == command)
+        }
+    }
+
+    @Test("a finding keeps its start while its text changes, and gets a new one after it has ended")
+    func starts() {
+        var history = FindingHistory()
+        func starts(_ disputes: [String: String], now: String) -> [String] {
+            var local = LocalFacts(node: 1)
+            local.disputes = disputes
+            return history.dated(Diagnosis.findings(of: local), now: now).compactMap(\.since)
+        }
+        #expect(starts(["a": "va_1"], now: "1") == ["1"])
+        #expect(starts(["a": "va_2", "b": "va_3"], now: "2") == ["1", "2"])
+        #expect(starts(["b": "va_3"], now: "3") == ["2"])
+        #expect(starts(["a": "va_4", "b": "va_3"], now: "4") == ["4", "2"])
+    }
+
     @Test("a service that no node reaches is no fault of a node")
     mutating func egress() {
         cluster.nodes[1].reasonsNotToLead = ["carrier_unreachable"]

@@ -14,6 +14,8 @@ package struct CarrierStatus {
     package let unreportedCalls: Int
     /// Set while its breaker is open, or many dials are refused or unknown.
     package let failingDials: (failed: Int, recent: Int)?
+    /// Why the newest of `failingDials` failed.
+    package let lastFailure: String?
 
     package init(
         _ settings: CarrierSettings,
@@ -40,5 +42,7 @@ package struct CarrierStatus {
         let areMany =
             failed >= Self.manyFailures && failed * Self.dialsPerUsualFailure > dials.count
         failingDials = areMany || hasOpenBreaker == true ? (failed, dials.count) : nil
+        let newest = dials.last { $0.status != .placed && !$0.detail.isEmpty }
+        lastFailure = failingDials == nil ? nil : newest?.detail
     }
 }

@@ -1,6 +1,5 @@
 import API
 import Configuration
-import Findings
 import Journal
 import Raft
 package import Replica
@@ -14,6 +13,19 @@ extension ClusterBody {
         _ process: ProcessFacts,
         for flows: FlowFilter
     ) {
+        self.init(stateOf: observer, replica, process)
+        configuration = observer.configuration.fingerprints.merging(observer.secrets.fingerprints) {
+            $1
+        }
+        // After a change the lists are only seeds, and may differ.
+        if replica.raft.membership.index > .zero { configuration["peers"] = nil }
+        findings = observer.reporter.diagnose(self, process, of: observer, replica)
+        if let allowed = flows.names { limit(to: allowed) }
+    }
+
+    /// What a diagnosis starts from; it has no fingerprints and no findings.
+    init(stateOf observer: NodeCore.Node, _ replica: borrowing ReplicaNode, _ process: ProcessFacts)
+    {
         let configuration = observer.configuration
         let clocks = observer.frontEnd.clocks
         let now = clocks.now
@@ -45,11 +57,6 @@ extension ClusterBody {
         decisionMilliseconds = placement.mean.map(milliseconds)
         bestDecisionMilliseconds = placement.bestMean.map(milliseconds)
         electionTimeoutMilliseconds = milliseconds(replica.raft.timing.electionTimeout)
-        self.configuration = configuration.fingerprints.merging(observer.secrets.fingerprints) {
-            $1
-        }
-        // After a change the lists are only seeds, and may differ.
-        if replica.raft.membership.index > .zero { self.configuration["peers"] = nil }
         // The membership says who votes. A peer's own report lags behind its promotion.
         for at in nodes.indices {
             guard let member = replica.raft.membership[NodeID(nodes[at].node)] else {
@@ -61,8 +68,6 @@ extension ClusterBody {
                 nodes[at].role = Role.follower.rawValue
             }
         }
-        findings = Diagnosis.findings(of: ClusterFacts(self, of: observer, replica, process))
-        if let allowed = flows.names { limit(to: allowed) }
     }
 
     private static func members(

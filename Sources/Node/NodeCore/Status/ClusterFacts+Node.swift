@@ -45,6 +45,11 @@ extension ClusterFacts {
         }
         let voters = body.nodes.filter { $0.role != Role.learner.rawValue }
         regionWarnings = RegionLayout(voters: voters.map(\.region)).warnings
+        let data = own.configuration.dataDirectory
+        if case let name = "/node-\(body.node)", data.hasSuffix(name) {
+            let directory = String(data.dropLast(name.count))
+            localSetup = LocalSetup(directory: directory, program: process.program)
+        }
         webhooks = own.webhooks.endpoints.map {
             Webhook($0, replica, at: own.frontEnd.clocks)
         }
@@ -56,7 +61,8 @@ extension ClusterFacts.Node {
         self.init(number: Int(member.node))
         isVoter = member.role != Role.learner.rawValue
         isReachable = member.isReachable
-        isLocal = member.http.firstRange(of: "//127.0.0.1:") != nil
+        region = member.region
+        http = member.http
         role = member.role
         condition = member.condition
         disk = member.disk

@@ -46,6 +46,8 @@ extension JSONText {
             member("remedy", finding.remedy)
             if let node = finding.node { member("node", node) }
             if let command = finding.command { member("command", command) }
+            if let since = finding.since { member("since", since) }
+            if let attempt = finding.attempt { member("attempt", attempt) }
             if withSubjects, let subject = finding.subject { member("subject", subject) }
             endObject()
         }
@@ -87,6 +89,7 @@ extension Finding {
             command: json["command"].text
         )
         subject = json["subject"].text
+        attempt = json["attempt"].text
     }
 }
 

@@ -13,6 +13,8 @@ import Verification
 /// Apart from outcomes, it samples the counters of the metrics, so it costs a request nothing.
 package final class NodeReporter {
     private static let interval = Duration.seconds(1)
+    /// A finding's `since` must not depend on when somebody asks.
+    private static let diagnosisInterval = Duration.seconds(5)
     private static let disputeMilliseconds: Int64 = 3_600_000
     /// Keeps a report small for a thin link, however many flows fail.
     private static let maxSharedFindings = 64
@@ -30,6 +32,8 @@ package final class NodeReporter {
     private let start: LogTime
     private var disputes: [String: (attempt: AttemptID, time: Int64)] = [:]
     private var fingerprints: [String: String] = [:]
+    private var history = FindingHistory()
+    private var nextDiagnosisAt = Instant(nanoseconds: 0)
     private var nextReportAt = Instant(nanoseconds: 0)
 
     /// It will be told of all outcomes after the log time `start`.
@@ -77,6 +81,21 @@ package final class NodeReporter {
         var shared = report(process, of: node, replica)
         shared.findings = Array(shared.findings.prefix(Self.maxSharedFindings))
         replica.broadcast(.diagnostics(shared.bytes), fromLevel: .eight)
+        guard nextDiagnosisAt <= node.frontEnd.clocks.now else { return }
+        _ = diagnose(ClusterBody(stateOf: node, replica, process), process, of: node, replica)
+    }
+
+    /// The whole cluster's findings, each with the time at which this node first saw it.
+    func diagnose(
+        _ body: ClusterBody,
+        _ process: ProcessFacts,
+        of node: Node,
+        _ replica: borrowing ReplicaNode
+    ) -> [Finding] {
+        let clocks = node.frontEnd.clocks
+        nextDiagnosisAt = clocks.now.advanced(by: Self.diagnosisInterval)
+        let found = Diagnosis.findings(of: ClusterFacts(body, of: node, replica, process))
+        return history.dated(found, now: RFC3339.string(milliseconds: clocks.cluster.milliseconds))
     }
 
     func report(_ process: ProcessFacts, of node: Node, _ replica: borrowing ReplicaNode)
@@ -187,6 +206,7 @@ extension LocalFacts.Carrier {
         self.init(name: status.settings.name)
         hasOpenBreaker = status.hasOpenBreaker == true
         dials = status.failingDials
+        lastFailure = status.lastFailure
         unreportedCalls = status.unreportedCalls
         if status.backlog.seconds > DialQueue.usualWaitSeconds { queue = status.backlog }
     }

@@ -7,6 +7,8 @@ package struct ProcessFacts {
     package var refusedReload: String?
     package var settingsAwaitingRestart: [String] = []
     package var certificates: [NodeDetails.Certificate] = []
+    /// The path by which it was started.
+    package var program = ""
 
     package init() {}
 }

@@ -47,11 +47,14 @@ enum WebhookMessage {
     static func outcome(of result: OutboundResult, sentBy node: NodeID, at wall: WallTime)
         -> WebhookDispatcher.Outcome
     {
-        let sender = "(sent by node \(node.number))"
+        let sender = "sent by node \(node.number)"
         switch result {
         case .failed(let failure):
             let isSlow = failure.isTimeout && failure.mayHaveBeenSent
-            return .failed(isSlow ? .timedOut : .unavailable, reason: "\(failure.reason) \(sender)")
+            return .failed(
+                isSlow ? .timedOut : .unavailable,
+                reason: "\(failure.reason) (\(sender))"
+            )
         case .response(let response, _):
             let (cause, note): (WebhookDispatcher.Cause, String)
             switch response.status {
@@ -64,7 +67,7 @@ enum WebhookMessage {
             }
             return .failed(
                 cause,
-                reason: "status \(response.status)\(note) \(sender)",
+                reason: "status \(response.status) from the receiver\(note) (request \(sender))",
                 retryAfterSeconds: response.retryAfterSeconds(at: wall)
             )
         }

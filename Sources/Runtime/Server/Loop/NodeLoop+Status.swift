@@ -20,6 +20,7 @@ extension NodeLoop {
         facts.refusedReload = refusedReload
         facts.settingsAwaitingRestart = metrics.history.settingsAwaitingRestart
         facts.certificates = certificates
+        facts.program = CommandLine.arguments.first ?? ""
         return facts
     }
 

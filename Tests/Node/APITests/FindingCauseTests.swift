@@ -1,0 +1,111 @@
+@testable import TestSupport
+import Findings
+import HTTP
+import Journal
+import Testing
+import Verification
+
+extension VirtualCluster {
+    fileprivate func finding(_ code: FindingCode) throws -> Finding? {
+        try findings().first { $0.code == code.rawValue }
+    }
+
+    fileprivate func start(_ nodes: [Int], supporting level: FeatureLevel) throws {
+        supportedLevel = level
+        for node in nodes { try start(node) }
+    }
+
+    fileprivate func activeLevel() throws -> Int {
+        struct Body: Decodable { let level: Int }
+        return try (decode(get("/v1/cluster", at: 1)) as Body).level
+    }
+
+    fileprivate func readmitEmptyNode(supporting level: FeatureLevel) throws {
+        kill(3)
+        replicas.members[2].disk = MemoryDisk()
+        try start([3], supporting: level)
+        try eventually("node 3 is readmitted", on: clock) {
+            try send(
+                "POST",
+                "/v1/cluster/readmit",
+                at: 1,
+                token: document.tokens.operate,
+                body: #"{"node":3}"#
+            ).status == 200
+        }
+        // The followers admit the node only once they have learned of it.
+        replicas.run(for: .milliseconds(200))
+        for peer in [0, 1] { replicas.connect(2, peer) }
+    }
+}
+
+@Suite("a finding names its cause and its start")
+struct FindingCauseTests {
+    @Test("a node dates a finding although nobody asks")
+    func unasked() throws {
+        try withCluster { cluster in
+            cluster.kill(3)
+            cluster.replicas.run(for: .seconds(60))
+            cluster.kill(2)
+            let findings = try cluster.findings()
+            let starts = findings.filter { $0.code == "node_unreachable" }
+                .compactMap { RFC3339.parse($0.since ?? "") }
+            try #require(starts.count == 2)
+            #expect(starts[0] > starts[1] + 50_000)
+        }
+    }
+
+    @Test("an old release that is readmitted after the finish is told to upgrade, not to wait")
+    func readmittedAfterFinish() throws {
+        try withCluster { cluster in
+            try cluster.readmitEmptyNode(supporting: .seven)
+            let outdated = try #require(try cluster.finding(.nodeOutdated))
+            #expect(outdated.text.hasPrefix("node 3 runs ") && outdated.severity == .warning)
+            #expect(try cluster.finding(.nodeUnhealthy)?.remedy.hasPrefix("upgrade it") == true)
+            try cluster.start([3], supporting: .newest)
+            try cluster.awaitReady()
+            #expect(try cluster.finding(.nodeOutdated) == nil)
+        }
+    }
+
+    @Test("an ordinary upgrade is a note, and an old release can still join")
+    func readmittedBeforeFinish() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start([1, 2, 3], supporting: .seven)
+            try cluster.awaitReady()
+            try cluster.start([1, 2], supporting: .newest)
+            try cluster.awaitReady()
+            try cluster.readmitEmptyNode(supporting: .seven)
+            try cluster.awaitReady()
+            #expect(try cluster.finding(.nodeOutdated) == nil)
+            #expect(try cluster.finding(.upgradeUnfinished)?.severity == .note)
+            #expect(try cluster.activeLevel() == 7)
+        }
+    }
+
+    @Test(
+        "a cluster that was founded with an outdated host warns, and activates no level by itself"
+    )
+    func foundedWithOutdatedHost() throws {
+        var hasNewNodeLed = false
+        for old in 1...3 {
+            try withCluster(starts: false) { cluster in
+                for node in cluster.numbers {
+                    try cluster.start([node], supporting: node == old ? .seven : .newest)
+                }
+                // An old leader activates its own level.
+                guard try cluster.leader() != old else { return }
+                hasNewNodeLed = true
+                let found = try #require(try cluster.finding(.upgradeUnfinished))
+                #expect(found.severity == .warning)
+                #expect(found.text.contains("node \(old) runs "))
+                #expect(found.text.contains("at level 1,"))
+                try cluster.start([old], supporting: .newest)
+                try cluster.awaitReady()
+                #expect(try cluster.finding(.upgradeUnfinished)?.severity == .warning)
+                #expect(try cluster.activeLevel() == 1)
+            }
+        }
+        #expect(hasNewNodeLed)
+    }
+}
