@@ -5,6 +5,8 @@
 # Only .ci/run names a record, so a direct run cannot change it. A script that a part starts must not inherit it.
 record=${VERDICT_CI_RECORD-}
 unset VERDICT_CI_RECORD
+# A test's command without --cluster must never reach the developer's own cluster.
+unset VERDICT_CLUSTER_FILE
 started=()
 beside=()
 

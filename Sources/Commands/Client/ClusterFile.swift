@@ -82,6 +82,8 @@ package struct ClusterFile: Codable, Sendable {
     package var ca: String?
     /// Made from `ca` by `load`.
     package var trust: TLSContext?
+    /// Where `load` has read it.
+    package var path: String?
 
     package init(nodes: [Node], tokens: Tokens, providers: PlatformCredentials? = nil, ca: String?)
     {
@@ -92,7 +94,17 @@ package struct ClusterFile: Codable, Sendable {
         case nodes, joining, tokens, providers, phone, checker, ca
     }
 
-    package static let defaultPath = ".verdict/cluster.json"
+    /// The file of a command without `--cluster`.
+    package static var defaultPath: String {
+        let named = ProcessInfo.processInfo.environment["VERDICT_CLUSTER_FILE"] ?? ""
+        return named.isEmpty ? localPath : named
+    }
+    package static let localPath = ".verdict/cluster.json"
+
+    /// Whether a printed command can leave out `--cluster`. The shell that runs it may lack the variable.
+    package static func isImplied(_ path: String) -> Bool {
+        path == localPath && path == defaultPath
+    }
 
     package static func access(_ path: String) -> Bool {
         FileManager.default.fileExists(atPath: path)
@@ -116,6 +128,7 @@ package struct ClusterFile: Codable, Sendable {
             throw CommandFailure(.usage, "\(path): node \(node.node): http is not an origin")
         }
         try file.loadTrust(from: file.ca.map(source.resolve), setting: "\(path): ca")
+        file.path = path
         return file
     }
 

@@ -6,7 +6,7 @@ import Program
 @Suite("References: commands")
 struct CommandReferences {
     private static let commonOptions = [
-        "--cluster FILE     the cluster file (default .verdict/cluster.json)",
+        "--cluster FILE     the cluster file (default $VERDICT_CLUSTER_FILE, or .verdict/cluster.json)",
         "--dir DIR          the cluster's directory (default .verdict)",
         "--node N           ask this node only",
         "--timeout SECONDS  timeout per node (default 12)",

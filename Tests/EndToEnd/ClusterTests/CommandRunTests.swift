@@ -18,7 +18,7 @@ extension ClusterTests {
                     return status.output.contains("\nbest leader: node ") ? status : nil
                 }
                 #expect(status.output.hasPrefix("leader: node \(leader), term "))
-                #expect(status.output.split(separator: "\n").count == 7, "\(status.output)")
+                #expect(status.output.split(separator: "\n").count == 8, "\(status.output)")
                 let json = try cluster.command(["status", "--json"] + at)
                 let view = try JSONDecoder().decode(Status.self, from: Data(json.output.utf8))
                 #expect(view.leader == leader)

@@ -1,4 +1,5 @@
 import Client
+import Findings
 import HTTP
 import Verification
 
@@ -32,6 +33,9 @@ package enum WebhookCommands {
     private static let list = Command(
         name: "webhook list",
         summary: "show each webhook's progress, dead letters and last error",
+        details: """
+            "lag" counts the items that have not been tried. "undelivered" adds the retries and the dead letters.
+            """,
         options: ClusterClient.options + [.json]
     ) { arguments throws(CommandFailure) in
         let reply = try ClusterClient(arguments).send(.webhooks())
@@ -74,15 +78,16 @@ package enum WebhookCommands {
                 webhook.name, webhook.destination, state, "\(webhook.cursor)", "\(webhook.lag)",
                 "\(webhook.retries)", "\(webhook.dead_letter_sequences.count)",
                 "\(webhook.skipped)", webhook.stream ?? "outcomes",
+                "\(ClusterFacts.Webhook(webhook).undelivered)",
             ]
         }
         var text = Terminal.table(
             [
                 "name", "destination", "state", "cursor", "lag", "retries", "dead letters",
-                "skipped", "stream",
+                "skipped", "stream", "undelivered",
             ],
             rows,
-            right: [3, 4, 5, 6, 7]
+            right: [3, 4, 5, 6, 7, 9]
         )
         for webhook in webhooks {
             if let error = webhook.last_error, let time = webhook.last_error_at {

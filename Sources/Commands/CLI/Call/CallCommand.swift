@@ -143,7 +143,8 @@ package enum CallCommand {
 
     /// The files beside the cluster file, which only a local cluster has.
     static func localCluster(_ arguments: Arguments) throws(CommandFailure) -> LocalCluster {
-        guard let path = try arguments.path("--cluster") else { return try LocalCluster(arguments) }
+        let given = arguments.clusterPath
+        let path = given.hasPrefix("/") ? given : "\(currentDirectory())/\(given)"
         return LocalCluster(directory: String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)]))
     }
 

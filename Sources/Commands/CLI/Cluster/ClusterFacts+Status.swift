@@ -15,6 +15,7 @@ extension ClusterFacts {
         self.init()
         level = rows.compactMap(\.level).max() ?? 1
         changing = details.changing
+        localSetup = details.remedies?.localSetup
         logTimeLeadMilliseconds = judge?.log_time_lead_ms ?? 0
         retentionDelaySeconds = judge?.retention_delay_seconds ?? 0
         links = answers.flatMap { node, view in
@@ -33,16 +34,25 @@ extension ClusterFacts {
             guard isMember || row.answers || judge == nil else { continue }
             var node = Node(row)
             node.isVoter = row.learner != true && isMember
-            node.isLocal = entry.http.contains("//127.0.0.1:")
+            node.region = entry.region
+            node.http = entry.http
             var local = LocalFacts(row, details.carriers.first { $0.node == row.node }?.list)
             if carriers?.node == row.node {
                 local.carriers = carriers?.list.carriers.map(LocalFacts.Carrier.init) ?? []
             }
             node.report.findings = Diagnosis.findings(of: local)
+            let own = answers.first { $0.node == row.node }?.view.findings
+            if carriers?.node == row.node, let own {
+                // The node's own account also says why the dials fail.
+                let code = FindingCode.carrierFailing.rawValue
+                node.report.findings =
+                    own.filter { $0.code == code } + node.report.findings.filter { $0.code != code }
+            }
             nodes.append(node)
         }
         for member in members where !rows.contains(where: { $0.node == member.node }) {
             var node = Node(number: member.node)
+            node.region = member.region
             node.isVoter = member.role != "learner"
             node.isReachable = member.reachable == true
             node.release = member.supported_level.map { (member.version ?? "", $0) }
@@ -65,6 +75,14 @@ extension ClusterFacts {
             guard let at = nodes.firstIndex(where: { $0.number == number }) else { continue }
             nodes[at].report.findings.insert(contentsOf: adopted ?? [], at: 0)
         }
+    }
+}
+
+extension ClusterView {
+    /// When this node first saw a finding that `verdict status` has made itself, perhaps in other words.
+    func start(of finding: Finding) -> String? {
+        let alike = findings?.filter { $0.code == finding.code && $0.node == finding.node } ?? []
+        return alike.first { alike.count == 1 || $0.text == finding.text }?.since
     }
 }
 
@@ -92,10 +110,12 @@ extension ClusterFacts.Node {
 }
 
 extension ClusterFacts.Webhook {
-    fileprivate init(_ webhook: WebhookList.Webhook) {
+    init(_ webhook: WebhookList.Webhook) {
         self.init(name: webhook.name)
         isPaused = webhook.paused
         lag = webhook.lag
+        // The API gives no ages, and the diagnosis counts no further.
+        backlogAges = Array(repeating: 0, count: min(Int(clamping: lag), RecentResults.length))
         retries = webhook.retries
         deadLetters = webhook.dead_letter_sequences.count
         lastError = webhook.last_error

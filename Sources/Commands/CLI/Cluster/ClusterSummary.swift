@@ -76,11 +76,12 @@ package struct ClusterSummary: Encodable, Sendable {
         case changing, members, callback_trouble, clock_trouble, faults, findings
     }
 
-    /// What other routes than `GET /v1/cluster` have said.
+    /// What other routes than `GET /v1/cluster` have said, and how they were asked.
     package struct Details {
         package var changing: Int?
         var carriers: [(node: Int, list: CarrierList)] = []
-        var webhooks: WebhookList?
+        package var webhooks: WebhookList?
+        var remedies: RemedyContext?
 
         package init() {}
     }
@@ -167,7 +168,12 @@ package struct ClusterSummary: Encodable, Sendable {
         var facts = ClusterFacts(nodes, of: members, answers, judge: judge?.view, details)
         facts.leader = leader
         facts.regionWarnings = regions.warnings
-        findings = Diagnosis.findings(of: facts)
+        let views = ([judge].compactMap(\.self) + answers).map(\.view)
+        findings = Diagnosis.findings(of: facts).map { finding in
+            var shown = details.remedies?.completing(finding) ?? finding
+            shown.since = finding.since ?? views.compactMap { $0.start(of: finding) }.first
+            return shown
+        }
         faults = MaskedFaults(regions: regions, brokenLinks: facts.brokenLinks)
         faults.add(details.newestCarriers(leader: leader)?.list, details.webhooks)
         callback_trouble = CallbackTrouble(details.carriers, leader: leader)
@@ -207,6 +213,7 @@ package struct ClusterSummary: Encodable, Sendable {
             }
         }
         var details = Details()
+        details.remedies = RemedyContext(file)
         let leader = Self.leader(in: answers)
         let answering = file.nodes.filter { failures[$0.node] == nil }
         // A release without this route has no changes either.
@@ -232,11 +239,15 @@ package struct ClusterSummary: Encodable, Sendable {
 
     /// Empty if the other voters would go on deciding without the node.
     package func reasonsNotToStop(_ node: Int) -> [String] {
+        let asked = nodes.map(\.node)
         guard let judge = answers.first(where: { $0.node == leader })?.view else {
-            return [leader.map { "the leader, node \($0), does not respond" } ?? head]
+            return [
+                leader.map { "the leader, node \($0), \(StopCheck.silence(of: $0, asked: asked))" }
+                    ?? head
+            ]
         }
         if let changing { return ["a change of members is in progress for node \(changing)"] }
-        return StopCheck(leader: judge, answers).reasonsNotToStop(node)
+        return StopCheck(leader: judge, answers, asked: asked).reasonsNotToStop(node)
     }
 
     /// What a command ends with that needs a leader.
@@ -252,6 +263,20 @@ package struct ClusterSummary: Encodable, Sendable {
         return nodes.contains(where: \.refuses_token)
             ? "the token is refused: set tokens.read in the cluster file to a read token of the nodes"
             : "no node responds"
+    }
+
+    /// Names the cluster, since a forgotten `--cluster` asks another one.
+    func conclusion(file: String) -> String {
+        let name = answers.compactMap(\.view.cluster).first
+        let problems = findings.count { $0.severity != .note }
+        let state =
+            switch problems {
+            case 0 where nodes.allSatisfy(\.answers): "all is well"
+            case 0: "not every node has answered"
+            case 1: "1 problem"
+            default: "\(problems) problems"
+            }
+        return "cluster \(name.map { "\($0) " } ?? "")(\(file)): \(state)"
     }
 
     private var voters: [Node] {
@@ -320,7 +345,7 @@ package struct ClusterSummary: Encodable, Sendable {
         ]
         for (severity, heading) in headings {
             let lines = findings.filter { $0.severity == severity }
-                .map { "\($0.line) [\($0.code)]" }
+                .map { "\($0.line) [\($0.code)]" + ($0.since.map { "\n  since \($0)" } ?? "") }
             if !lines.isEmpty { text += "\n\n\(heading):\n" + lines.joined(separator: "\n") }
         }
         return text

@@ -13,7 +13,7 @@ struct Welcome {
         (self.cluster, file, verdict) = (cluster, try cluster.load(), short(command))
     }
 
-    private var isDefault: Bool { short(cluster.clusterFile) == ClusterFile.defaultPath }
+    private var isDefault: Bool { ClusterFile.isImplied(short(cluster.clusterFile)) }
     private var clusterOption: String {
         isDefault ? "" : " --cluster \(short(cluster.clusterFile))"
     }

@@ -1,4 +1,5 @@
 import Client
+import Findings
 import Glibc
 import Providers
 
@@ -23,11 +24,7 @@ package enum MembershipCommands {
     ) { arguments throws(CommandFailure) in
         let client = try MemberClient(arguments)
         let list = try client.list()
-        do throws(CommandFailure) {
-            if list.leader != nil, list.changing == nil { try client.record(list) }
-        } catch {
-            Terminal.error("warning: the cluster file is outdated: \(error.message)")
-        }
+        if list.leader != nil, list.changing == nil { client.record(list) }
         Terminal.print(arguments.has("--json") ? try JSON.text(list) : list.table)
         return .done
     }
@@ -66,7 +63,10 @@ package enum MembershipCommands {
         var reported = ""
         // The leader checks everything else before it probes the node, so a refusal leaves no files.
         while case .failure(let refusal) = try client.change(new.node, by: .add(new)) {
-            guard refusal.kind == "member-unreachable" else { throw refusal.failure }
+            guard refusal.kind == "member-unreachable" else {
+                if let advice = outdatedRelease(of: new.node, client) { Terminal.error(advice) }
+                throw refusal.failure
+            }
             if deadline == nil, request.host != nil {
                 try prepare(new, joining: before, client.files)
                 reported = refusal.detail
@@ -80,10 +80,10 @@ package enum MembershipCommands {
             usleep(250_000)
         }
         let added = try client.list()
-        try client.record(added)
-        try client.updateSeeds(added)
+        client.record(added)
+        client.updateSeeds(added)
         let list = try catchUp(new.node, promoting: !arguments.has("--learner"), client)
-        try client.edit { if $0.joining?.node == new.node { $0.joining = nil } }
+        client.endJoining(of: new.node)
         let role = list[new.node]?.role ?? "member"
         return try finish("node \(new.node) is a \(role)", list, client, arguments)
     }
@@ -122,7 +122,7 @@ package enum MembershipCommands {
             guard wasJoining, refusal.kind == "unknown-member" else { throw refusal.failure }
             list = try client.list()
         }
-        if wasJoining { try client.edit { $0.joining = nil } }
+        if wasJoining { client.endJoining(of: node) }
         return try finish("node \(node) is removed", list, client, arguments)
     }
 
@@ -151,7 +151,7 @@ package enum MembershipCommands {
         }
         let list = try client.change(node, by: .setAddress(of: node, fields))
             .mapError(\.failure).get()
-        try client.record(list, moved: node)
+        client.record(list, moved: node)
         return try finish("node \(node) has its new addresses", list, client, arguments)
     }
 
@@ -174,6 +174,12 @@ package enum MembershipCommands {
         )
     }
 
+    /// No wait helps a node whose release lacks the cluster's level.
+    private static func outdatedRelease(of node: Int, _ client: MemberClient) -> String? {
+        ClusterSummary(asking: client.file, within: .seconds(1))
+            .findings(with: [.nodeOutdated]).first { $0.node == node }?.line
+    }
+
     /// Reports a learner's progress until it has caught up; gives up if it stays unreachable or stalls.
     private static func catchUp(_ node: Int, promoting: Bool, _ client: MemberClient)
         throws(CommandFailure) -> MemberList
@@ -191,6 +197,9 @@ package enum MembershipCommands {
             let isCurrent =
                 member?.condition == "healthy" && member?.applied_index ?? 0 >= target ?? .max
             if !promoting, isCurrent { return list }
+            if !isCurrent, now >= reportAt, let advice = outdatedRelease(of: node, client) {
+                throw CommandFailure(.no, "\(advice); then repeat this command")
+            }
             // The leader explains a node that is not a member, and confirms a voter.
             if promoting, isCurrent || member?.role != "learner" {
                 switch try client.change(node, by: .promote(node)) {
@@ -226,8 +235,8 @@ package enum MembershipCommands {
         _ client: MemberClient,
         _ arguments: Arguments
     ) throws(CommandFailure) -> ExitStatus {
-        try client.record(list)
-        try client.updateSeeds(list)
+        client.record(list)
+        client.updateSeeds(list)
         Terminal.print(arguments.has("--json") ? try JSON.text(list) : "\(result)\n\n\(list.table)")
         let voters = list.members.count(where: \.isVoter)
         if voters.isMultiple(of: 2) {

@@ -25,7 +25,7 @@ package struct Command: Sendable {
         package static let cluster = Option(
             name: "--cluster",
             value: "FILE",
-            help: "the cluster file (default .verdict/cluster.json)"
+            help: "the cluster file (default $VERDICT_CLUSTER_FILE, or .verdict/cluster.json)"
         )
         package static let report = Option(
             name: "--report",

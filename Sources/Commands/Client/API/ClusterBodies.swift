@@ -51,6 +51,7 @@ package struct ClusterView: Decodable, Sendable {
     package var term: UInt64
     package var nodes: [Node]
     /// Older nodes do not say.
+    package var cluster: String?
     package var retention: Retention?
     package var links: [Link]?
     package var level: Int?
