@@ -39,6 +39,9 @@ let unoptimized: [SwiftSetting] = [
     .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
 ]
 
+/// For test equipment: unoptimised code is twice as large, and `cluster/package` limits the binary's size.
+let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
+
 /// The folders of `Sources` and `Tests`; only tests are end-to-end.
 enum Layer: String {
     case base = "Base"
@@ -273,7 +276,7 @@ let testbed: [Target] = [
         ["CLI", "Client", "Simulator", "Explorer"],
         flags: unoptimized
     ),
-    module("Chaos", in: .testbed, flags: unoptimized),
+    module("Chaos", in: .testbed, flags: small),
     module(
         "Harness",
         in: .testbed,
@@ -290,7 +293,7 @@ let testbed: [Target] = [
             "Harness", "CLI", "CallPlayback", "Client", "Chaos", "Verification", "Digest", "HTTP",
             "Providers", "Reactor",
         ],
-        flags: []
+        flags: small
     ),
     module(
         "Benchmarks",
