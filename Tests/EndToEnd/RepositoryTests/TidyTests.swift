@@ -21,7 +21,9 @@ struct TidyTests {
 
     @Test("no marker of work that was left is in the files", arguments: TidyTests.forbiddenMarkers)
     func markers(marker: String) throws {
-        for file in try Repository.all() where file.contains(marker) {
+        // A picture's compressed bytes can spell any short word.
+        for file in try Repository.all() where !file.path.hasSuffix(".png") && file.contains(marker)
+        {
             let places = file.places { line in
                 line.split { !$0.isLetter && !$0.isNumber }.contains { $0 == marker }
             }
