@@ -1,5 +1,7 @@
 extension Sound {
-    /// As a share of the energy. A voice's noise makes about 0.2%, and one other digit in seven at least 4%.
+    /// As a share of the energy.
+    ///
+    /// A voice's noise makes about 0.2%, and one other digit in seven at least 4%.
     private static let maxDifference = 0.005
 
     /// Whether both are the same recording, apart from faint noise and the length of one pause.

@@ -101,7 +101,9 @@ package struct ClusterFile: Codable, Sendable {
     }
     package static let localPath = ".verdict/cluster.json"
 
-    /// Whether a printed command can leave out `--cluster`. The shell that runs it may lack the variable.
+    /// Whether a printed command can leave out `--cluster`.
+    ///
+    /// The shell that runs it may lack the variable.
     package static func isImplied(_ path: String) -> Bool {
         path == localPath && path == defaultPath
     }

@@ -46,7 +46,9 @@ package func write(_ content: [UInt8], to path: String, mode: UInt32, syncs: Boo
     try new.commit(content, syncs: syncs)
 }
 
-/// Saves an edit of a file, and changes nothing but its content. A missing file is created as private.
+/// Saves an edit of a file, and changes nothing but its content.
+///
+/// A missing file is created as private.
 package func saveEdit(_ text: String, to name: String) throws(CommandFailure) {
     let path = try followingLink(name)
     let content = Array(text.utf8)

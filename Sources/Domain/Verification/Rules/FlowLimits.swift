@@ -55,7 +55,9 @@ package struct GuessLimit: Hashable, Sendable {
     package var failures: UInt32
     /// 0: until an operator unlocks the subject.
     package var lockSeconds: UInt32
-    /// Of so many locks without a verification, the last ends only with an unlock; 0: no ceiling. Needs level 9.
+    /// Of so many locks without a verification, the last ends only with an unlock; 0: no ceiling.
+    ///
+    /// Needs level 9.
     package var maxLocks: UInt32 = 0
 
     /// Whether a patient guesser is ever stopped.
