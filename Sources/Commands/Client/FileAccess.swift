@@ -31,7 +31,12 @@ struct FileAccess {
 
     /// Returns whether it succeeded; only root can give a file to another user.
     func apply(to descriptor: Int32) -> Bool {
-        guard fchown(descriptor, owner, group) == 0 else { return false }
+        // A hardened service may not call `fchown` at all, so it is left out where it would change nothing.
+        var status = stat()
+        let isOwned =
+            unsafe fstat(descriptor, &status) == 0 && status.st_uid == owner
+            && status.st_gid == group
+        guard isOwned || fchown(descriptor, owner, group) == 0 else { return false }
         if list.isEmpty {
             // A new file may have inherited a list from its directory.
             _ = unsafe fremovexattr(descriptor, Self.listAttribute)
