@@ -165,6 +165,15 @@ extension ClusterTests {
                         && opens[3].text.contains("max_attempts")
                 )
                 #expect((1...600).contains(Int(opens[3].headers.first("retry-after") ?? "") ?? 0))
+                let limit = "by max_attempts in guarded, until"
+                #expect(try cluster.verdict("subject", "show", "ann").contains(limit))
+                let inVain = try cluster.command([
+                    "subject", "unlock", "ann", "--node", "2", "--cluster", cluster.clusterFile,
+                ])
+                #expect(
+                    inVain.output.contains(limit)
+                        && inVain.errors.contains("does not reset max_attempts")
+                )
 
                 let phone = Phone(cluster, "va_1")
                 try phone.post()
@@ -179,6 +188,7 @@ extension ClusterTests {
                     let unlocked = try cluster.command(["subject", "unlock", subject] + at)
                     #expect(unlocked.status == 0)
                     #expect(unlocked.errors.contains("nothing was locked") == isMistyped)
+                    #expect(unlocked.output.contains("a lock after a fraud report") != isMistyped)
                 }
                 try cluster.awaitLog("subject_of_attempt=va_2", at: 1)
                 #expect(try cluster.pay("va_4", at: 3).status == 201)
