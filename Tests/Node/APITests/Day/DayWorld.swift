@@ -61,10 +61,7 @@ final class DayWorld {
             )
             end(after: 2)
         case .nodeDown:
-            cluster.kill(nodes[0])
-            day.agenda.after(day.seconds(20...120)) { [unowned self] in
-                try bringBack(nodes[0]) { [unowned self] in drawNext() }
-            }
+            takeDown(nodes[0])
         case .majorityPause:
             let seconds = day.seconds(2.5...6)
             for node in nodes.prefix(2) { cluster.nodes[node]?.pause(for: .seconds(seconds)) }
@@ -85,6 +82,17 @@ final class DayWorld {
 
     private func end(after seconds: Double) {
         day.agenda.after(seconds) { [unowned self] in drawNext() }
+    }
+
+    /// A dial is lost if its leader dies just before sending it, so this waits until none is on its way.
+    private func takeDown(_ node: Int) {
+        day.agenda.once({ [unowned self] in !day.traffic.people.contains(where: \.awaitsRing) }) {
+            [unowned self] in
+            cluster.kill(node)
+            day.agenda.after(day.seconds(20...120)) { [unowned self] in
+                try bringBack(node) { [unowned self] in drawNext() }
+            }
+        }
     }
 
     private func restart(inTurn nodes: [Int]) {

@@ -96,6 +96,7 @@ final class Person {
 
     // MARK: The call
 
+    var awaitsRing: Bool { isDialled && rings == 0 }
     var callID: String { "CA\(number)" }
 
     /// The carrier has accepted a dial with these fields.
@@ -216,13 +217,17 @@ final class Person {
 
     // MARK: Oracles
 
+    private var timeline: String {
+        (try? day.cluster.timelineResponse(attempt, at: 1).text) ?? "no timeline"
+    }
+
     func judge(outcomes: [String: [Backend.Item]], alerts: [String: [Backend.Item]]) {
         let states = outcomes[attempt]?.compactMap(\.state) ?? []
         let raised = alerts[attempt]?.compactMap(\.type) ?? []
         func expect(_ holds: Bool, _ promise: String) {
             let story =
                 ["\(attempt) in \(flow) \(habit): \(states), alerts \(raised)"]
-                + (call?.transcript ?? [])
+                + (call?.transcript ?? [holds ? "" : timeline])
             day.expect(holds, promise, story.joined(separator: "\n    "))
         }
         expect(states.count == 1, "each attempt has one outcome")
