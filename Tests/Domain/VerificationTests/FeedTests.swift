@@ -20,6 +20,21 @@ struct FeedTests {
         #expect(items.last?.index == script.entry)
     }
 
+    @Test("a read may begin at any item, in a full page or in the unfinished one")
+    func anyStart() {
+        var script = Script.upgraded()
+        for count in 1...11 {
+            script.verify(count - 1..<count)
+            let all = script.machine.allFeedItems
+            #expect(all.count == count)
+            for item in all {
+                let page = script.machine.feed.page(of: item.sequence)
+                let range = item.sequence..<item.sequence + 1
+                #expect(script.machine.feedItems(page: page, in: range) == [item])
+            }
+        }
+    }
+
     @Test("it starts at activation, and an attempt of level 1 has no commitment")
     func activation() {
         var script = Script()

@@ -34,6 +34,8 @@ package struct Feed: Sendable {
     /// Items in a page; fixed at activation.
     var pageSize: UInt64 = 1
     fileprivate var tail: [UInt8] = []
+    /// Where each item begins in `tail`, so that a reader of the newest items decodes no others.
+    private var tailOffsets: [Int] = []
     /// The Merkle tree of the full pages.
     fileprivate(set) var tree = MerkleFrontier()
 
@@ -41,6 +43,7 @@ package struct Feed: Sendable {
 
     /// - Returns: whether the page is full.
     fileprivate mutating func append(_ entry: [UInt8]) -> Bool {
+        tailOffsets.append(tail.count)
         tail.append(span: entry.span)
         count += 1
         return count.isMultiple(of: pageSize)
@@ -54,7 +57,13 @@ package struct Feed: Sendable {
         let size = tail.count
         tail = []
         tail.reserveCapacity(size)
+        tailOffsets.removeAll(keepingCapacity: true)
         return head
+    }
+
+    /// Where an item begins in the unfinished page; `nil` if its page is full.
+    fileprivate func tailOffset(of sequence: UInt64) -> Int? {
+        page(of: sequence) == fullPages ? tailOffsets[Int(sequence % pageSize)] : nil
     }
 
     /// The origin as the feed and its checkpoints show it.
@@ -90,7 +99,10 @@ package struct Feed: Sendable {
         else { throw .invalid(field: "feed") }
         self.tree = tree
         var entries = ByteReader(tail[...])
-        for _ in 0..<count % pageSize { _ = try FeedEntry(from: &entries) }
+        for _ in 0..<count % pageSize {
+            tailOffsets.append(tail.count - entries.remaining)
+            _ = try FeedEntry(from: &entries)
+        }
         guard entries.remaining == 0 else { throw .invalid(field: "feed") }
     }
 }
@@ -314,7 +326,12 @@ extension StateMachine {
         return readFeedPage(page, of: stream) { _, reader throws(CommandDecodeError) in
             var items: [FeedItem] = []
             items.reserveCapacity(wanted.count)
-            for sequence in own.lowerBound..<wanted.upperBound {
+            var first = own.lowerBound
+            if let offset = feed(stream).tailOffset(of: wanted.lowerBound) {
+                _ = try reader.slice(offset)
+                first = wanted.lowerBound
+            }
+            for sequence in first..<wanted.upperBound {
                 let entry = try FeedEntry(from: &reader)
                 guard sequence >= wanted.lowerBound, entry.moment.time >= retention.forgetMark
                 else { continue }
