@@ -168,7 +168,8 @@ extension AttemptRecord {
         if level >= .three { bytes.append(varint: keys.firstFraudReport?.milliseconds ?? 0) }
         if !checks.requests.isEmpty { bytes.append(varint: UInt64(checks.requests.count)) }
         guard let dialing else { return }
-        bytes += [dialing.newest.number, dialing.newest.status.rawValue]
+        bytes.append(dialing.newest.number)
+        bytes.append(dialing.newest.status.rawValue)
         bytes.append(optionalText: dialing.servedCall)
     }
 }

@@ -11,14 +11,14 @@ extension AttemptRecord {
     var dialDeadline: LogTime? {
         guard let dialing, needsCall else { return nil }
         let grace = flow.definition.graceSeconds
-        let isUnclaimed = dialing.newest.claim == nil && dialing.newest.status != .refused
+        let isUnclaimed = !dialing.newest.isClaimed && dialing.newest.status != .refused
         guard attemptRules.presumesCallEnds, !isUnclaimed || dialing.servedCall != nil else {
             return servedCallRecord == nil
                 ? dialing.deadline(graceSeconds: grace, attemptRules) : nil
         }
         var end: LogTime?
-        for dial in dialing.dials.dropFirst(Int(dialing.current?.number ?? 1) - 1) {
-            let call = DialledCall(dial, in: callbacks)
+        for place in (dialing.currentPlace ?? 0)..<dialing.dials.count {
+            let call = dialing.dials.span.read(place) { DialledCall($0, in: callbacks) }
             // Only another ring presumes the end of such a call: an outage may be holding it.
             if call.mayBeOnTheLine { return nil }
             let own = call.endsAt(in: flow.definition)
@@ -71,12 +71,10 @@ extension AttemptRecord {
     }
 
     mutating func claim(_ number: UInt8, with claim: Dial.Claim) {
-        guard state == .open, var dialing, dialing.newest.number == number,
-            dialing.newest.status == .pending,
-            dialing.newest.claim == nil
+        guard state == .open, dialing?.newest.number == number,
+            dialing?.newest.status == .pending, dialing?.newest.isClaimed == false
         else { return }
-        dialing.newest.claim = claim
-        self.dialing = dialing
+        dialing?.newest.claim = claim
     }
 
     /// Records a result, unless a callback or an earlier result has settled the dial.
@@ -151,17 +149,23 @@ extension AttemptRecord {
     /// Takes a callback at a dial's URL as proof of its call, which may overtake the carrier's response.
     mutating func identifyCall(by callback: Callback) {
         guard let number = callback.dial, let call = callback.call, var dialing,
-            let place = dialing.dials.firstIndex(where: { $0.number == number })
+            let place = dialing.dials.firstIndex(where: { $0.number == number }),
+            dialing.dials.span.read(place, { awaitsCall($0) })
         else { return }
-        var dial = dialing.dials[place]
-        // The first call to report is the dial's; a second one is the carrier's mistake.
-        // An unknown dial has no claim if it was sent after the backup that this state came from.
-        guard dial.claim != nil || dial.status == .unknown, dial.status != .refused,
-            dial.call == nil || !callbacks.contains(where: { $0.call == dial.call })
-        else { return }
-        (dial.status, dial.call, dial.detail) = (.placed, call, "")
-        dialing.dials[place] = dial
+        dialing.dials[place].status = .placed
+        dialing.dials[place].call = call
+        dialing.dials[place].detail = ""
         adopt(dialing, changedAt: place)
+    }
+
+    /// The first call to report is the dial's; a second one is the carrier's mistake.
+    private func awaitsCall(_ dial: Dial) -> Bool {
+        // An unknown dial has no claim if it was sent after the backup that this state came from.
+        guard dial.isClaimed || dial.status == .unknown, dial.status != .refused else {
+            return false
+        }
+        guard let call = dial.call else { return true }
+        return !callbacks.contains { $0.call == call }
     }
 
     private mutating func adopt(_ changed: Dialing, changedAt place: Int) {

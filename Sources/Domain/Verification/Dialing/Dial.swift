@@ -43,6 +43,9 @@ package struct Dial: Hashable, Sendable {
     package internal(set) var call: String?
     /// Why it was refused or is unknown.
     package internal(set) var detail = ""
+
+    /// A comparison with `nil` would copy the claim.
+    var isClaimed: Bool { claim?.time != nil }
 }
 
 /// The calls that Verdict places for one attempt.
@@ -56,13 +59,21 @@ struct Dialing: Sendable {
     var servedCall: String?
 
     var newest: Dial {
-        get { dials[dials.count - 1] }
-        set { dials[dials.count - 1] = newValue }
+        @inline(__always)
+        _read {
+            // A span lends the element, which an array would copy.
+            let all = dials.span
+            yield all[all.count - 1]
+        }
+        @inline(__always)
+        _modify { yield &dials[dials.count - 1] }
     }
 
     /// The dial of the served call, or else the newest one that is pending or has a call.
-    var current: Dial? {
-        dials.last {
+    var current: Dial? { currentPlace.map { dials[$0] } }
+
+    var currentPlace: Int? {
+        dials.lastIndex {
             servedCall == nil
                 ? $0.status == .pending || $0.status == .placed : $0.call == servedCall
         }
@@ -75,7 +86,7 @@ struct Dialing: Sendable {
     mutating func chooseServedCall(after place: Int, _ rules: Rules) {
         if rules.ringsWithoutHarm {
             servedCall = nil
-            servedCall = current?.call
+            servedCall = currentPlace.flatMap { dials[$0].call }
         } else if place == dials.count - 1 {
             servedCall = newest.call
         }

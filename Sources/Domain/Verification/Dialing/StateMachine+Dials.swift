@@ -5,7 +5,7 @@ extension StateMachine {
     package var pendingDialCount: Int { dialQueue.positions.count }
 
     package func pendingDial(of attempt: AttemptID) -> PendingDial? {
-        position(of: attempt).flatMap { attempts[$0].pendingDial }
+        position(of: attempt).flatMap { attempts.read($0) { $0.pendingDial } }
     }
 
     /// In the order in which they were asked for.
@@ -49,7 +49,8 @@ extension StateMachine {
 
     /// A callback may have shown the newest dial to be placed before its carrier did.
     mutating func noteCallback(at position: Int, afterDial status: Dial.Status?) {
-        guard let status, let dial = attempts[position].dialing?.newest, dial.status != status
+        guard attempts[position].dialing?.newest.status != status,
+            let dial = attempts[position].dialing?.newest
         else { return }
         if dial.status == .placed { dialLedger.record(dial, at: time) }
         trackDial(of: position)
@@ -58,7 +59,7 @@ extension StateMachine {
     mutating func apply(_ command: DialCommand, at moment: Moment) -> Applied {
         guard let position = find(command.attempt) else { return .refused(.unknownAttempt) }
         willChange(position)
-        let (state, deadline) = (attempts[position].state, attempts[position].deadline)
+        let (state, deadline) = attempts.read(position) { ($0.state, $0.deadline) }
         var applied = Applied.noted
         switch command.action {
         case .again(let key, let flow, let terms):
@@ -99,9 +100,8 @@ extension StateMachine {
             }
         }
         if attempts[position].state != state { noteDecision(of: position) }
-        if attempts[position].deadline != deadline {
-            deadlines.set(attempts[position].deadline, of: position)
-        }
+        let newDeadline = attempts.read(position) { $0.deadline }
+        if newDeadline != deadline { deadlines.set(newDeadline, of: position) }
         trackDial(of: position)
         foldAttempt(at: position)
         return applied

@@ -85,11 +85,13 @@ extension AttemptRecord {
 
     /// Entries that led to a new gather without using a try.
     func freeEntries(before position: Int) -> Int {
-        callbacks[..<position].count {
-            $0.check == .incomplete || $0.check == .keyPress || $0.check == .unchecked
-                || $0.check == .wrongDraw || $0.check == .loneFraudKey
-                || $0.check == .agentKey && $0.reply == .agent
-                || $0.check == .ignored && $0.reply == .gather
+        (0..<position).count { line in
+            switch callbacks[line].check {
+            case .incomplete, .keyPress, .unchecked, .wrongDraw, .loneFraudKey: true
+            case .agentKey: callbacks[line].reply == .agent
+            case .ignored: callbacks[line].reply == .gather
+            default: false
+            }
         }
     }
 
