@@ -152,7 +152,8 @@ struct ApprovalTests {
         let proof = script.key(Script.right)?.proof
         // printf '4:va_1,3:ann,6:amount,6:15 €,' | sha256sum
         #expect(
-            proof?.binding == "40e602bd0fc568c5fc9bf8c4a11eafbf61ba97d78e9622086a6e5a3426a481eb"
+            proof?.binding?.text
+                == "40e602bd0fc568c5fc9bf8c4a11eafbf61ba97d78e9622086a6e5a3426a481eb"
         )
         #expect(proof?.flow == "approve")
     }

@@ -224,7 +224,7 @@ extension AttemptRecord {
         )
         guard attemptRules.bindsProofs else { return proof }
         proof.flow = flow.definition.name
-        if !isCompact { proof.binding = Proof.binding(id, subject: subject, variables: variables) }
+        if !isCompact { proof.binding = Proof.Binding(id, subject: subject, variables: variables) }
         return proof
     }
 

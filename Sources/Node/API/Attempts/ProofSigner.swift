@@ -12,6 +12,8 @@ package struct ProofSigner {
         var id: String
         var key: Ed25519.PrivateKey
         var publicText: String
+        /// The first part of its tokens.
+        var header: String
     }
 
     private let issuer: String
@@ -23,10 +25,13 @@ package struct ProofSigner {
             let x = Base64.urlString(key.publicKey.bytes)
             // The key's thumbprint (RFC 7638).
             let canonical = #"{"crv":"Ed25519","kty":"OKP","x":"\#(x)"}"#
+            let id = Base64.urlString(SHA256.hash(of: Array(canonical.utf8)))
+            let header = #"{"alg":"EdDSA","typ":"JWT","kid":"\#(id)"}"#
             return Key(
-                id: Base64.urlString(SHA256.hash(of: Array(canonical.utf8))),
+                id: id,
                 key: key,
-                publicText: x
+                publicText: x,
+                header: Base64.urlString(Array(header.utf8))
             )
         }
     }
@@ -69,12 +74,6 @@ package struct ProofSigner {
         guard let key = keys.first(where: { $0.id == proof.key }) ?? keys.first else {
             throw .noSigningKey
         }
-        var header = JSONText()
-        header.beginObject()
-        header.member("alg", "EdDSA")
-        header.member("typ", "JWT")
-        header.member("kid", key.id)
-        header.endObject()
         var claims = JSONText()
         claims.beginObject()
         claims.member("iss", issuer)
@@ -84,14 +83,14 @@ package struct ProofSigner {
         claims.member("state", answer.state.name)
         if answer.isFraud { claims.member("reason", DigitsCheck.fraud.name) }
         if let flow = proof.flow { claims.member("flow", flow) }
-        if let binding = proof.binding { claims.member("binding", binding) }
+        if let binding = proof.binding { claims.member("binding", binding.text) }
         claims.member("iat", proof.issuedAt.milliseconds / 1000)
         claims.member("exp", proof.expiresAt.milliseconds / 1000)
         claims.endObject()
-        let signed = Base64.urlString(header.bytes) + "." + Base64.urlString(claims.bytes)
+        let signed = key.header + "." + Base64.urlString(claims.bytes)
         let token = signed + "." + Base64.urlString(key.key.sign(Array(signed.utf8)))
-        let target = url.prefix { $0 != "#" }
-        let separator = target.contains("?") ? "&" : "?"
+        let target = Substring(url.utf8.prefix { $0 != UInt8(ascii: "#") })
+        let separator = target.utf8.contains(UInt8(ascii: "?")) ? "&" : "?"
         answer.next = .redirect(
             url: "\(target)\(separator)verdict_proof=\(token)\(url[target.endIndex...])"
         )

@@ -57,7 +57,7 @@ extension DomainModel.Attempt {
         guard open.level >= .three else { return proof }
         proof.flow = flow.name
         if !isCompact {
-            proof.binding = Proof.binding(
+            proof.binding = Proof.Binding(
                 open.attempt,
                 subject: open.subject,
                 variables: open.variables
