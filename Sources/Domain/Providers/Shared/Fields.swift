@@ -125,7 +125,7 @@ extension WallTime {
     /// Reads RFC 2822, or RFC 3339 with a space for the `T` or without the `Z`, as platforms write it.
     init?(platform text: String?) {
         guard let text, text.utf8.count <= 64 else { return nil }
-        let iso = String(text.map { $0 == " " ? "T" : $0 })
+        lazy var iso = String(text.map { $0 == " " ? "T" : $0 })
         guard
             let time = InternetMessageDate.parse(text) ?? RFC3339.parse(iso)
                 ?? RFC3339.parse(iso + "Z")
