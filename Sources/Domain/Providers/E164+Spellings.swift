@@ -14,8 +14,11 @@ extension E164 {
 
     /// All spellings of a number, the canonical one first.
     package static func spellings(of number: String) -> [String] {
-        for (prefixes, digits) in aliases where prefixes.contains(String(number.dropLast(digits))) {
-            return prefixes.map { $0 + number.suffix(digits) }
+        for (prefixes, digits) in aliases {
+            let length = number.utf8.count - digits
+            if prefixes.contains(where: { $0.utf8.count == length && number.hasPrefix($0) }) {
+                return prefixes.map { $0 + number.suffix(digits) }
+            }
         }
         // Brazil has put a 9 before its mobile numbers, which began with 6 to 9.
         if number.hasPrefix("+55"), case let line = number.suffix(8), line >= "6" {

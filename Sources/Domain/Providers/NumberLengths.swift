@@ -66,20 +66,26 @@ enum NumberLengths {
         13: [631, 641, 908, 91180, 91186],
     ]
 
-    private static let prefixedMaxima = maxima.map {
-        (length: $0.key, prefixes: $0.value.map { "+\($0)" })
-    }
+    private static let lengthsByCode = Dictionary(
+        uniqueKeysWithValues: countries.flatMap { lengths, codes in codes.map { ($0, lengths) } }
+    )
+    private static let maximaByCode = Dictionary(
+        grouping: maxima.flatMap { length, prefixes in
+            prefixes.map { (prefix: "+\($0)", length: length) }
+        },
+        by: { E164.split($0.prefix).code }
+    )
 
     /// The spellings of one phone that differ in length.
     private static let exact = ["+521": 11, "+549": 11, "+3780": 10, "+3788": 6, "+3789": 6]
 
     /// Returns `nil` for an unknown country code, which may have been assigned since.
     static func allowed(for number: String, code: Int) -> ClosedRange<Int>? {
-        guard let lengths = countries.first(where: { $1.contains(code) })?.key else { return nil }
+        guard let lengths = lengthsByCode[code] else { return nil }
         if let length = exact[String(number.prefix(4))] ?? exact[String(number.prefix(5))] {
             return length...length
         }
-        let maximum = prefixedMaxima.first { $1.contains(where: number.hasPrefix) }?.length
+        let maximum = maximaByCode[code]?.first { number.hasPrefix($0.prefix) }?.length
         return lengths.lowerBound...(maximum ?? lengths.upperBound)
     }
 }
