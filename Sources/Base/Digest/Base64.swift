@@ -3,21 +3,22 @@ import Text
 /// Base64 with the standard alphabet and padding (RFC 4648 §4).
 package enum Base64 {
     package static func encode(_ bytes: [UInt8]) -> [UInt8] {
-        var text: [UInt8] = []
-        text.reserveCapacity((bytes.count + 2) / 3 * 4)
-        var index = 0
-        while index < bytes.count {
-            let left = bytes.count - index
-            let a = bytes[index]
-            let b = left > 1 ? bytes[index + 1] : 0
-            let c = left > 2 ? bytes[index + 2] : 0
-            text.append(digit(a >> 2))
-            text.append(digit((a & 3) << 4 | b >> 4))
-            text.append(left > 1 ? digit((b & 15) << 2 | c >> 6) : padding)
-            text.append(left > 2 ? digit(c & 63) : padding)
-            index += 3
+        encode(bytes, alphabet: standardAlphabet)
+    }
+
+    private static func encode(_ bytes: [UInt8], alphabet: [UInt8]) -> [UInt8] {
+        [UInt8](atMost: (bytes.count + 2) / 3 * 4) { text in
+            for index in stride(from: 0, to: bytes.count, by: 3) {
+                let left = bytes.count - index
+                let a = Int(bytes[index])
+                let b = left > 1 ? Int(bytes[index + 1]) : 0
+                let c = left > 2 ? Int(bytes[index + 2]) : 0
+                text.append(alphabet[a >> 2])
+                text.append(alphabet[(a & 3) << 4 | b >> 4])
+                text.append(left > 1 ? alphabet[(b & 15) << 2 | c >> 6] : padding)
+                text.append(left > 2 ? alphabet[c & 63] : padding)
+            }
         }
-        return text
     }
 
     package static func string(_ bytes: [UInt8]) -> String {
@@ -26,10 +27,8 @@ package enum Base64 {
 
     /// With the URL-safe alphabet and no padding (RFC 4648 §5), as JWTs have it.
     package static func urlString(_ bytes: [UInt8]) -> String {
-        let text = encode(bytes).prefix { $0 != padding }.map { digit in
-            digit == UInt8(ascii: "+")
-                ? UInt8(ascii: "-") : digit == UInt8(ascii: "/") ? UInt8(ascii: "_") : digit
-        }
+        var text = encode(bytes, alphabet: urlAlphabet)
+        while text.last == padding { text.removeLast() }
         return String(bounded: text)
     }
 
@@ -94,19 +93,13 @@ package enum Base64 {
     }
 
     private static let padding = UInt8(ascii: "=")
-
-    private static func digit(_ value: UInt8) -> UInt8 {
-        switch value {
-        case 0..<26: UInt8(ascii: "A") + value
-        case 26..<52: UInt8(ascii: "a") + value - 26
-        case 52..<62: UInt8(ascii: "0") + value - 52
-        case 62: UInt8(ascii: "+")
-        default: UInt8(ascii: "/")
-        }
-    }
+    private static let sharedDigits =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+    private static let standardAlphabet = Array("\(sharedDigits)+/".utf8)
+    private static let urlAlphabet = Array("\(sharedDigits)-_".utf8)
 
     /// By digit; 64 for a byte that is none.
     private static let values = (0...UInt8.max).map { byte in
-        (0..<64).first { digit($0) == byte } ?? 64
+        UInt8(standardAlphabet.firstIndex(of: byte) ?? 64)
     }
 }

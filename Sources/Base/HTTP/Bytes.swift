@@ -23,6 +23,14 @@ extension UInt8 {
 
     @inline(__always) package var isLetter: Bool { (self | 0x20) &- 0x61 < 26 }
 
+    /// `unreserved` of RFC 3986 §2.3.
+    @inline(__always) var isUnreserved: Bool {
+        switch Unicode.Scalar(self) {
+        case "-", ".", "_", "~": true
+        default: isDigit || isLetter
+        }
+    }
+
     package var isHexDigit: Bool { hexValue != nil }
 
     @inline(__always) var isBlank: Bool { self == .space || self == .tab }

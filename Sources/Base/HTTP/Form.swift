@@ -40,15 +40,21 @@ package enum PercentDecoding {
 }
 
 package enum PercentEncoding {
+    private static let hex = Array("0123456789ABCDEF".utf8)
+
     /// Escapes all but RFC 3986's unreserved characters.
     package static func encode(_ text: some Sequence<UInt8>) -> String {
-        let hex = Array("0123456789ABCDEF".utf8)
         var bytes: [UInt8] = []
         bytes.reserveCapacity(2 * text.underestimatedCount)
-        let marks = Array("-._~".utf8)
-        // Other modules call it unspecialised, where a generic iterator is slow.
-        for byte in Array(text) {
-            if byte.isDigit || byte.isLetter || marks.contains(byte) {
+        let all = Array(text)
+        append(all.span, to: &bytes)
+        return String(bounded: bytes)
+    }
+
+    package static func append(_ text: Span<UInt8>, to bytes: inout [UInt8]) {
+        for index in text.indices {
+            let byte = text[index]
+            if byte.isUnreserved {
                 bytes.append(byte)
             } else {
                 bytes.append(UInt8(ascii: "%"))
@@ -56,7 +62,6 @@ package enum PercentEncoding {
                 bytes.append(hex[Int(byte & 15)])
             }
         }
-        return String(bounded: bytes)
     }
 }
 

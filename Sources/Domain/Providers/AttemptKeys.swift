@@ -24,7 +24,7 @@ package struct AttemptKeys: Sendable {
     /// The digits of a generated code; the log has only the salt.
     package func digits(of code: GeneratedCode, _ attempt: AttemptID) -> String {
         if let sealed = code.sealed {
-            return open(sealed, as: "code", of: attempt, code.salt) ?? ""
+            return String(bounded: open(sealed, as: "code", of: attempt, code.salt) ?? [])
         }
         var text = Array("code of \(attempt.text) ".utf8)
         code.salt.encode(into: &text)
@@ -157,23 +157,23 @@ package struct AttemptKeys: Sendable {
     }
 
     private func open(_ sealed: [UInt8], as use: String, of attempt: AttemptID, _ salt: Salt)
-        -> String?
+        -> [UInt8]?
     {
-        AESGCM.open(sealed, oneTimeKey: oneTimeKey(for: use, of: attempt, salt)).map {
-            String(bounded: $0)
-        }
+        AESGCM.open(sealed, oneTimeKey: oneTimeKey(for: use, of: attempt, salt))
     }
 
     /// Each open draws a new salt, so no key encrypts twice.
     private func oneTimeKey(for use: String, of attempt: AttemptID, _ salt: Salt) -> [UInt8] {
-        var text = Array("key for the \(use) of \(attempt.text) ".utf8)
+        var text: [UInt8] = []
+        text.append(joining: "key for the ", use, " of ", attempt.text, " ")
         salt.encode(into: &text)
         return key.authenticate(text)
     }
 
     /// The value of a URL's parameter that names a dial; only Verdict and the carrier know it.
     package func dialMark(_ dial: UInt8, of attempt: AttemptID) -> String {
-        "\(dial)-\(token("dial \(dial) of \(attempt.text)"))"
+        let number = String(dial)
+        return number + "-" + token("dial " + number + " of ", attempt.text)
     }
 
     /// The dial that a query names with a valid mark.

@@ -1,4 +1,5 @@
 internal import HTTP
+internal import Text
 
 /// Whom a dial calls; the log holds it only encrypted.
 package struct Callee: Hashable, Sendable {
@@ -31,9 +32,11 @@ package struct Callee: Hashable, Sendable {
         self == Callee(number) ? number : "\(number);\(self.extension ?? "");\(carrier ?? "")"
     }
 
-    init(text: String) {
-        var parts = text.split(separator: ";", omittingEmptySubsequences: false)[...]
-        func next() -> String? { parts.popFirst().flatMap { $0.isEmpty ? nil : String($0) } }
+    init(text: [UInt8]) {
+        var parts = text.split(separator: UInt8(ascii: ";"), omittingEmptySubsequences: false)[...]
+        func next() -> String? {
+            parts.popFirst().flatMap { $0.isEmpty ? nil : String(bounded: $0) }
+        }
         self.init(next() ?? "", extension: next(), carrier: next())
     }
 }

@@ -55,7 +55,8 @@ package struct OutboundCall: Sendable {
     /// For credentials that expire.
     package var now = WallTime(milliseconds: 0)
     /// For a platform that takes the credentials for Verdict's URLs from the request.
-    package let password: String
+    package var password: String { keys.password(of: attempt) }
+    private let keys: AttemptKeys
 
     package init(
         to number: String,
@@ -73,7 +74,7 @@ package struct OutboundCall: Sendable {
         }
         (to, self.attempt, url) = (number, attempt, origin.text + target)
         fallbackURL = fallback.map { "\($0.text)\(target)&fallback=1" }
-        password = keys.password(of: attempt)
+        self.keys = keys
     }
 
     /// The extension, with a vendor's spelling of a pause of one second.

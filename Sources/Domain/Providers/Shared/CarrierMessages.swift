@@ -1,13 +1,20 @@
+internal import Digest
 internal import HTTP
 internal import Verification
 
 extension Request {
+    private static let usualFormBytes = 768
+
     /// A request with a form; fields without a value are left out.
     init(post target: String, authorization: String, form: [(String, String?)]) {
-        let pairs = form.compactMap { name, value in
-            value.map { "\(name)=\(PercentEncoding.encode($0.utf8))" }
+        var body: [UInt8] = []
+        body.reserveCapacity(Self.usualFormBytes)
+        for case (let name, let value?) in form {
+            if !body.isEmpty { body.append(UInt8(ascii: "&")) }
+            body.append(utf8: name)
+            body.append(UInt8(ascii: "="))
+            PercentEncoding.append(value.utf8.span, to: &body)
         }
-        let body = Array(pairs.joined(separator: "&").utf8)
         self.init(target, authorization, type: "application/x-www-form-urlencoded", body)
     }
 

@@ -21,9 +21,12 @@ package struct WebOrigin: Hashable, Sendable, CustomStringConvertible {
         self.port = port
     }
 
-    package var description: String {
-        let shown = host.contains(":") ? "[\(host)]" : host
-        return "\(isSecure ? "https" : "http")://\(shown)\(port.map { ":\($0)" } ?? "")"
+    package var description: String { (isSecure ? "https://" : "http://") + authority }
+
+    /// The host and the port, as a URL or a `Host` header has them.
+    package var authority: String {
+        let shown = host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]" : host
+        return port.map { "\(shown):\($0)" } ?? shown
     }
 
     /// Splits a URL behind its origin.

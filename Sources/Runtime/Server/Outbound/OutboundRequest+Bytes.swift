@@ -1,9 +1,12 @@
 import API
 import Configuration
+import Digest
 import HTTP
 import Outbound
 
 extension OutboundRequest {
+    private static let usualHeadBytes = 512
+
     /// False if a part could break out of its line.
     var isWellFormed: Bool {
         HeaderField.isToken(method) && target.hasPrefix("/")
@@ -13,14 +16,18 @@ extension OutboundRequest {
 
     /// With a `proxy` it has the absolute form, in which a proxy forwards plain HTTP.
     func bytes(to origin: WebOrigin, forwardedBy proxy: Proxy?) -> [UInt8] {
-        let host = origin.description.drop { $0 != "/" }.dropFirst(2)
-        var head = "\(method) \(proxy == nil ? "" : origin.description)\(target) HTTP/1.1\r\n"
-        head += "Host: \(host)\r\n\(proxy?.authorizationLine ?? "")"
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(Self.usualHeadBytes + (body?.count ?? 0))
+        let prefix = proxy == nil ? "" : origin.description
+        bytes.append(joining: method, " ", prefix, target, " HTTP/1.1\r\n")
+        bytes.append(joining: "Host: ", origin.authority, "\r\n", proxy?.authorizationLine ?? "")
         if !headers.contains(where: { $0.name.lowercased() == "user-agent" }) {
-            head += "User-Agent: verdict/\(VerdictVersion.text)\r\n"
+            bytes.append(joining: "User-Agent: verdict/", VerdictVersion.text, "\r\n")
         }
-        if let body { head += "Content-Length: \(body.count)\r\n" }
-        for (name, value) in headers { head += "\(name): \(value)\r\n" }
-        return Array("\(head)\r\n".utf8) + (body ?? [])
+        if let body { bytes.append(joining: "Content-Length: ", String(body.count), "\r\n") }
+        for (name, value) in headers { bytes.append(joining: name, ": ", value, "\r\n") }
+        bytes.append(utf8: "\r\n")
+        bytes += body ?? []
+        return bytes
     }
 }
