@@ -14,7 +14,7 @@ package import Verification
 /// this type owns the exchanges and carries their decisions out. A `context` names a request's connection.
 package final class FrontEnd {
     /// I/O for the server to start.
-    package enum Action {
+    package indirect enum Action {
         /// Its result goes to `checked`.
         case check(CheckOrder, context: UInt64)
         /// Its result goes to `LiveCalls.probed`.

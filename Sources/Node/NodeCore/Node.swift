@@ -14,11 +14,24 @@ package import Verification
 /// It performs no I/O. In each loop iteration its driver sets `frontEnd.clocks`, passes the input on, and then runs the
 /// steps that `beginTurn` returns. After each step it carries out all actions, in order.
 package final class Node {
-    package enum Step {
+    package enum Step: Sendable {
         case replica(TurnStep)
         case resumeRequests, endWaits, serveReaders, callServices, finish
+
+        fileprivate static let usual = around(TurnStep.usual)
+        fileprivate static let applying = around(TurnStep.applying)
+
+        private static func around(_ replicaSteps: [TurnStep]) -> [Step] {
+            var steps: [Step] = []
+            for step in replicaSteps {
+                steps.append(.replica(step))
+                if step == .carryOut { steps.append(.resumeRequests) }
+            }
+            return steps + [.endWaits, .serveReaders, .callServices, .finish]
+        }
     }
 
+    /// The rare cases are indirect, so that the frequent ones are cheap to move.
     package enum Action {
         /// Start the disk work of `output`, and send its messages.
         case startIO
@@ -27,11 +40,11 @@ package final class Node {
         /// Run the driver's own periodic tasks.
         case sweep
         case count([Observation], disputedFlows: [String])
-        case connect(Membership)
+        indirect case connect(Membership)
         /// The result goes to `LiveCalls.probed`.
-        case probeHealth(NodeConfiguration.Peer)
+        indirect case probeHealth(NodeConfiguration.Peer)
         /// The result goes to `identityProbed`.
-        case probeIdentity(NodeID, SocketAddress)
+        indirect case probeIdentity(NodeID, SocketAddress)
         case stop(StopSequence.Action)
     }
 
@@ -60,7 +73,6 @@ package final class Node {
     private var disputes: DisputeReporter
     private var members: MembershipWatch
     private var stop: StopSequence
-    private var steps: [Step] = []
     private var actions: [Action] = []
 
     /// The senders use the contexts from `senderContext` on, which no connection may have.
@@ -135,7 +147,7 @@ package final class Node {
         return min(nextSweepAt, webhooks.deadline, dialer.deadline, checkers.deadline)
     }
 
-    package func nextAction() -> Action? { actions.isEmpty ? nil : actions.removeFirst() }
+    package func nextAction() -> Action? { actions.isEmpty ? nil : actions.remove(at: 0) }
 
     private var now: Instant { frontEnd.clocks.now }
     private var wall: WallTime { frontEnd.clocks.wall }
@@ -177,13 +189,7 @@ package final class Node {
             updateLeaderPreference(&replica)
             if !webhooks.endpoints.isEmpty { replica.share(webhooks: webhooks.stateNames) }
         }
-        steps.removeAll(keepingCapacity: true)
-        for step in TurnStep.order(for: replica) {
-            steps.append(.replica(step))
-            if step == .carryOut { steps.append(.resumeRequests) }
-        }
-        steps += [.endWaits, .serveReaders, .callServices, .finish]
-        return steps
+        return replica.hasUnappliedEntries ? Step.applying : Step.usual
     }
 
     package func run(_ step: Step, _ replica: inout ReplicaNode) {
@@ -308,7 +314,11 @@ package final class Node {
     }
 
     private func callServices(_ replica: inout ReplicaNode) {
-        let hasWebhooks = webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now)
+        let hasWebhooks = webhooks.send(
+            secrets.webhooks,
+            itemCount: replica.machine.itemCount,
+            at: now
+        )
         let hasDialled = dialer.send(&replica, keys: keys, at: now, wall: frontEnd.clocks.cluster) {
             frontEnd.calls.origins(forDialOf: $0, $1, at: now)
         }

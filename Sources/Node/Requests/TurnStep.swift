@@ -1,4 +1,3 @@
-internal import Raft
 package import Replica
 
 /// The steps of one loop iteration after its input is read, in the order that the server and the simulator share.
@@ -13,12 +12,12 @@ package enum TurnStep: Sendable {
     /// Peers and the disk work while committed entries are applied.
     ///
     /// The index comes before them, so that what they have looked up is still known when they are answered.
-    private static let applying: [TurnStep] = [.replicate, .carryOut, .driveIndex, .apply] + usual
-    private static let usual: [TurnStep] = [
+    package static let applying: [TurnStep] = [.replicate, .carryOut, .driveIndex, .apply] + usual
+    package static let usual: [TurnStep] = [
         .resumeChecks, .changeMembers, .dispatchWebhooks, .dispatchDials, .runReplica, .carryOut,
     ]
 
     package static func order(for replica: borrowing ReplicaNode) -> [TurnStep] {
-        replica.appliedIndex < replica.raft.commitIndex ? applying : usual
+        replica.hasUnappliedEntries ? applying : usual
     }
 }

@@ -300,8 +300,8 @@ package struct FileDisk: Disk, Sendable {
     private mutating func open(_ file: String, flags: Int32 = 0) throws(DiskError)
         -> FileDescriptorBox
     {
-        check(file)
         if flags == 0, let opened = files[file] { return opened }
+        check(file)
         let directory = directory.descriptor.number
         // What only reads may read what nobody may write.
         let access = opensAnew ? O_RDONLY : O_RDWR

@@ -86,7 +86,8 @@ internal import CLibSSL
         if !isEstablished { continueHandshake() }
         var length = 0
         while isEstablished, length < buffer.count, unsafe BIO_ctrl_pending(input.pointer) > 0 {
-            ERR_clear_error()
+            // Clearing an empty queue costs ten times as much as looking at it.
+            if ERR_peek_error() != 0 { ERR_clear_error() }
             let result = unsafe buffer.withUnsafeMutableBytes {
                 unsafe SSL_read(
                     pointer,

@@ -8,7 +8,7 @@ struct FrameTests {
     /// What comes of bytes: frames, then perhaps an error.
     private static func decode(_ bytes: [UInt8]) -> (frames: [PeerFrame], error: WireError?) {
         var decoder = FrameDecoder()
-        decoder.feed(bytes)
+        decoder.feed(bytes[...])
         var frames: [PeerFrame] = []
         do {
             while let frame = try decoder.next() { frames.append(frame) }
@@ -84,7 +84,7 @@ struct FrameTests {
         var decoder = FrameDecoder()
         var frames: [PeerFrame] = []
         for byte in bytes {
-            decoder.feed(CollectionOfOne(byte))
+            decoder.feed([byte])
             while let frame = try decoder.next() { frames.append(frame) }
         }
         #expect(frames == sent)

@@ -416,7 +416,7 @@ final class Cluster {
         case .arrive(let from, let to, let epoch, let bytes):
             guard self.epoch[from][to] == epoch, !isCut[from][to] else { return }
             var decoder = FrameDecoder()
-            decoder.feed(bytes)
+            decoder.feed(bytes[...])
             do {
                 guard case .message(let message) = try decoder.next() else {
                     Issue.record("a message was sent, none arrives")

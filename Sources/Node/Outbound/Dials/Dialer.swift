@@ -66,7 +66,11 @@ package final class Dialer {
     package var carriers: [CarrierSettings] { settings.carriers }
     /// Only the leader's are current.
     package var failingCarriers: Set<String> {
-        Set(carriers.map(\.name).filter(dispatcher.isFailing))
+        var names: Set<String> = []
+        for carrier in carriers where dispatcher.isFailing(carrier.name) {
+            names.insert(carrier.name)
+        }
+        return names
     }
 
     package func use(_ newer: DialSettings?, _ secrets: Secrets, _ budget: ConnectionBudget) {

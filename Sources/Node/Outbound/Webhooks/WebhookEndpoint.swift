@@ -125,8 +125,8 @@ package final class WebhookEndpoint {
     }
 
     /// - Returns: whether work is left that no event will announce.
-    func send(_ secrets: Secrets, at now: Instant) -> Bool {
-        guard !queue.isEmpty, let time, let credentials = secrets.webhooks[settings.name] else {
+    func send(_ secrets: [String: WebhookCredentials], at now: Instant) -> Bool {
+        guard !queue.isEmpty, let time, let credentials = secrets[settings.name] else {
             return false
         }
         let end = host.stopwatch() + budget

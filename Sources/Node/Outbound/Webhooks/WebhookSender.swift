@@ -89,7 +89,9 @@ package final class WebhookSender {
     /// Call it after clients and peers have been written to, so that they never wait for a webhook.
     ///
     /// - Returns: whether another iteration is due at once.
-    package func send(_ secrets: Secrets, itemCount: UInt64, at now: Instant) -> Bool {
+    package func send(_ secrets: [String: WebhookCredentials], itemCount: UInt64, at now: Instant)
+        -> Bool
+    {
         var hasWork = !endpoints.isEmpty && itemCount != dispatchedCount
         for endpoint in endpoints where endpoint.send(secrets, at: now) {
             hasWork = true

@@ -60,7 +60,7 @@ package struct FrameDecoder: Sendable {
     /// Bytes held that are not a whole frame yet.
     package var bufferedBytes: Int { buffer.count - start }
 
-    package mutating func feed(_ bytes: some Collection<UInt8>) {
+    package mutating func feed(_ bytes: ArraySlice<UInt8>) {
         if start > 0, start == buffer.count {
             buffer.removeAll(keepingCapacity: true)
             start = 0
@@ -109,7 +109,7 @@ package struct FrameDecoder: Sendable {
 }
 
 package enum PeerFrame: Hashable, Sendable {
-    case hello(Hello)
-    case helloReply(HelloReply)
+    indirect case hello(Hello)
+    indirect case helloReply(HelloReply)
     case message(PeerMessage)
 }

@@ -14,9 +14,9 @@ package enum PeerMessage: Hashable, Sendable {
     /// `index` is `nil` if the receiver could not serve it.
     case readIndexReply(round: UInt64, index: LogIndex?)
     /// Measures the round trip and carries what the sender says of itself.
-    case ping(sentAt: Instant, NodeStatus)
+    indirect case ping(sentAt: Instant, NodeStatus)
     /// `wall` is the clock of who answers.
-    case pong(sentAt: Instant, wall: WallTime, NodeStatus)
+    indirect case pong(sentAt: Instant, wall: WallTime, NodeStatus)
     /// Which directory stands for which member, by what the sender's disk has.
     case members([MemberTag], isFormed: Bool)
     /// The sender's ways to all nodes.
@@ -24,7 +24,7 @@ package enum PeerMessage: Hashable, Sendable {
     /// Asks the leader to activate a level; sent only to a node that has announced it.
     case activationWanted(FeatureLevel)
     /// For operators; sent only to a node that has announced level 2.
-    case details(NodeDetails)
+    indirect case details(NodeDetails)
     /// Asks the leader of a term to transfer leadership; sent only to a node that has announced level 2.
     case transferWanted(to: NodeID, term: Term)
     /// Asks for a cosignature of the feed's tree at this size; needs level 2.
@@ -44,7 +44,7 @@ package enum PeerMessage: Hashable, Sendable {
     /// For operators, in the server's own format; sent only to a node that has announced level 8.
     case diagnostics([UInt8])
     /// What one node fetches from another.
-    case pull(PullMessage)
+    indirect case pull(PullMessage)
 }
 
 /// Requests that a node asks the leader to propose.

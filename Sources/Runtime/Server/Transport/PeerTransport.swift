@@ -15,7 +15,7 @@ final class PeerTransport {
         /// A connection to the peer is open; the owner calls `greet`.
         case opened(NodeID)
         /// A peer has identified itself; the owner calls `finishHandshake`.
-        case handshake(NodeID, incarnation: UInt64, PeerIdentity?)
+        indirect case handshake(NodeID, incarnation: UInt64, PeerIdentity?)
         case connected(NodeID)
         /// `isBroken`: the peer's system says that the process is gone.
         case disconnected(NodeID, isBroken: Bool)
@@ -24,7 +24,7 @@ final class PeerTransport {
         /// A node asks who listens here; the owner calls `answerProbe`.
         case probeReceived
         /// The identity of the node that `probe` has asked, or why there is none.
-        case probeEnded(Result<PeerIdentity, ProbeFailure>)
+        indirect case probeEnded(Result<PeerIdentity, ProbeFailure>)
     }
     private enum Source {
         case link(PeerLink)
