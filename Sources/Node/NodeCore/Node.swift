@@ -217,7 +217,7 @@ package final class Node {
             dialer.dispatch(
                 &replica,
                 keys: keys,
-                origin: configuration.origin(at: wall),
+                origin: Origin(configuration.node, in: configuration.region, at: wall),
                 isStopping: stop.phase.deadline != nil,
                 at: now
             )

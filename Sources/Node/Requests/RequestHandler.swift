@@ -388,7 +388,7 @@ package struct RequestHandler {
         }
         if let decision = replica.answerLocally(callback) { return .reply(.decided(decision)) }
         // A fraud report is committed first if it can be, so that whatever follows its acknowledgement sees it.
-        if let late = replica.lateDecision(on: callback),
+        if state?.isTerminal == true, let late = replica.lateDecision(on: callback),
             !late.answer.acknowledgesFraud || replica.isWithoutQuorum(at: now),
             let step = queue(callback, late, maySubmit: true, &replica, now)
         {

@@ -5,47 +5,49 @@ internal import Providers
 package import Verification
 
 /// A flow as the configuration has it: its definition, and where calls go that do not say.
-package struct ConfiguredFlow: Sendable {
+///
+/// It is a class, so that an open does not copy it.
+package final class ConfiguredFlow: Sendable {
     /// With its digest set.
-    package var definition: FlowDefinition
+    let definition: FlowDefinition
     /// At most one a state.
-    package var targets: [Target]
-    package var hasProof: Bool
+    let targets: [Target]
+    let hasProof: Bool
     /// The same flow in other languages, each a definition of its own in the log.
-    package var translations: [FlowDefinition]
-    package var protections: FlowProtections
+    let translations: [FlowDefinition]
+    let protections: FlowProtections
     /// `nil` if the flow declares no variables.
-    private(set) var variableKinds: [String: VariableKind]?
-    private(set) var decimalMark: Character?
-    private(set) var needsLevelFive = false
-    private var levelFourDefinitions: [FlowDefinition] = []
-    private var levelSevenDefinitions: [FlowDefinition] = []
+    let variableKinds: [String: VariableKind]?
+    let decimalMark: Character?
+    let needsLevelFive: Bool
+    private let levelFourDefinitions: [FlowDefinition]
+    private let levelSevenDefinitions: [FlowDefinition]
 
     package init(_ flow: FlowSettings) {
-        self.init(
-            definition: flow.definition.withDigest,
-            targets: flow.targets,
-            hasProof: flow.hasProof,
-            translations: flow.translations.map(\.withDigest),
-            protections: flow.protections
-        )
-        (variableKinds, needsLevelFive) = (flow.variableKinds, flow.needsLevelFive)
-        (decimalMark, levelFourDefinitions) = (flow.decimalMark, flow.levelFourDefinitions)
+        definition = flow.definition.withDigest
+        targets = flow.targets
+        hasProof = flow.hasProof
+        translations = flow.translations.map(\.withDigest)
+        protections = flow.protections
+        variableKinds = flow.variableKinds
+        decimalMark = flow.decimalMark
+        needsLevelFive = flow.needsLevelFive
+        levelFourDefinitions = flow.levelFourDefinitions
         levelSevenDefinitions = flow.levelSevenDefinitions
     }
 
-    package init(
-        definition: FlowDefinition,
-        targets: [Target],
-        hasProof: Bool = false,
-        translations: [FlowDefinition] = [],
-        protections: FlowProtections = FlowProtections()
-    ) {
+    /// A flow that has nothing but its definition and its targets.
+    package init(definition: FlowDefinition, targets: [Target]) {
         self.definition = definition
         self.targets = targets
-        self.hasProof = hasProof
-        self.translations = translations
-        self.protections = protections
+        hasProof = false
+        translations = []
+        protections = FlowProtections()
+        variableKinds = nil
+        decimalMark = nil
+        needsLevelFive = false
+        levelFourDefinitions = []
+        levelSevenDefinitions = []
     }
 
     /// The definition nearest to a language, without the settings that a level lacks.

@@ -1,7 +1,7 @@
 package import Configuration
 import HTTP
 import Providers
-import Raft
+package import Raft
 import Replica
 import Requests
 import Telemetry
@@ -332,11 +332,16 @@ struct OperationReader {
     }
 }
 
-extension NodeConfiguration {
+extension Origin {
     /// Where and when a request came; the replica numbers it when it takes it.
-    package func origin(at wall: WallTime) -> Origin {
-        Origin(node: node.number, region: region, receivedAt: wall, request: unnumberedRequest)
+    package init(_ node: NodeID, in region: String, at wall: WallTime) {
+        let request = RequestID(node: node.number, incarnation: 0, sequence: 0)
+        self.init(node: node.number, region: region, receivedAt: wall, request: request)
     }
+}
+
+extension NodeConfiguration {
+    fileprivate func origin(at wall: WallTime) -> Origin { Origin(node, in: region, at: wall) }
 
     package var unnumberedRequest: RequestID {
         RequestID(node: node.number, incarnation: 0, sequence: 0)

@@ -45,11 +45,14 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         let name = host.hasSuffix(".") ? host.dropLast() : host
         guard (1...253).contains(name.utf8.count) else { return false }
         // Only an address ends in a number (WHATWG URL), so 127.0.0.300 is not a name.
-        let labels = name.split(separator: ".", omittingEmptySubsequences: false)
-        if let last = labels.last, last.utf8.allSatisfy(\.isDigit) { return isIPv4(host) }
+        let labels = Array(name.utf8).split(
+            separator: UInt8(ascii: "."),
+            omittingEmptySubsequences: false
+        )
+        if let last = labels.last, last.allSatisfy(\.isDigit) { return isIPv4(host) }
         return labels.allSatisfy { label in
-            (1...63).contains(label.utf8.count) && label.utf8.first != UInt8(ascii: "-")
-                && label.utf8.allSatisfy { $0.isDigit || $0.isLetter || "-_".utf8.contains($0) }
+            (1...63).contains(label.count) && label.first != UInt8(ascii: "-")
+                && label.allSatisfy { $0.isDigit || $0.isLetter || "-_".utf8.contains($0) }
         }
     }
     private static func isIPv4(_ host: Substring) -> Bool {

@@ -27,7 +27,7 @@ enum Record: Hashable, Sendable {
         bytes.append(littleEndian: entry.term.number)
         bytes.append(littleEndian: entry.index.number)
         bytes.append(littleEndian: entry.time.milliseconds)
-        bytes.append(contentsOf: entry.payload)
+        bytes.append(span: entry.payload.span)
         end(start, in: &bytes)
     }
 

@@ -1,3 +1,4 @@
+import Digest
 import Journal
 
 /// Reads little-endian fields from a frame; every read is checked against its end.
@@ -88,7 +89,7 @@ package enum WireError: Error, Equatable, CustomStringConvertible {
 extension [UInt8] {
     mutating func append(block: [UInt8]) {
         append(littleEndian: UInt32(block.count))
-        append(contentsOf: block)
+        append(span: block.span)
     }
     mutating func append(flag: Bool) { append(flag ? 1 : 0) }
 }
