@@ -22,6 +22,12 @@ FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"), None)
 TIMEOUT_SECONDS = 120
 
 
+def take_turns() -> None:
+    """How many messages share a batch must not depend on how many cores are free."""
+    os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
+    os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
+
+
 class CountedCluster:
     """Node N serves on `port + N`. Edit the files in `files` before `start`."""
 
@@ -48,7 +54,9 @@ class CountedCluster:
         for node in self.nodes:
             command = ["valgrind", "--tool=callgrind", *options, f"--callgrind-out-file={self.directory}/node-{node}"]
             command += [str(self.binary), "serve", "--config", str(self.files / f"node-{node}.json5")]
-            process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=environment)
+            process = subprocess.Popen(
+                command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=environment, preexec_fn=take_turns
+            )
             self.processes.append(process)
         for node in self.nodes:
             wait_until(f"node {node} is ready", lambda node=node: self.is_ready(node))
