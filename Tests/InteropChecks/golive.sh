@@ -54,7 +54,6 @@ done
 
 echo "== Test the carrier, and verify a payment"
 administer '6. Test the carrier'
-for region in us eu ap; do grep "called back at https://$region.verdict.example" outside.log; done
 administer '7. Verify a payment' | tee opened.new
 # The payer reads the code from the screen.
 mv opened.new opened
@@ -62,6 +61,7 @@ result=$(administer '7. Verify a payment' 2)
 echo "$result"
 grep -q '"state":"verified"' <<<"$result"
 fails grep warnings opened
+for region in us eu ap; do grep "called back at https://$region.verdict.example" outside.log; done
 grep 'heard .*You are paying 12 euros.* 50 cents to Acme' outside.log
 eventually grep 'received pay_1 verified' outside.log
 
