@@ -27,7 +27,7 @@ extension [UInt8] {
 
     package mutating func append(utf8 text: String) { append(span: text.utf8.span) }
 
-    /// Interpolation would allocate again for almost every part.
+    /// Appends the texts one after another; interpolation would allocate again for almost every part.
     package mutating func append(joining parts: String...) {
         reserveCapacity(count + parts.reduce(0) { $0 + $1.utf8.count })
         for part in parts { append(utf8: part) }

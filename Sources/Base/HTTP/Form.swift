@@ -46,6 +46,7 @@ package enum PercentEncoding {
     package static func encode(_ text: some Sequence<UInt8>) -> String {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(2 * text.underestimatedCount)
+        // Other modules call it unspecialised, where a generic iterator is slow.
         let all = Array(text)
         append(all.span, to: &bytes)
         return String(bounded: bytes)

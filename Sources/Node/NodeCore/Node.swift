@@ -14,21 +14,9 @@ package import Verification
 /// It performs no I/O. In each loop iteration its driver sets `frontEnd.clocks`, passes the input on, and then runs the
 /// steps that `beginTurn` returns. After each step it carries out all actions, in order.
 package final class Node {
-    package enum Step: Sendable {
+    package enum Step {
         case replica(TurnStep)
         case resumeRequests, endWaits, serveReaders, callServices, finish
-
-        fileprivate static let usual = around(TurnStep.usual)
-        fileprivate static let applying = around(TurnStep.applying)
-
-        private static func around(_ replicaSteps: [TurnStep]) -> [Step] {
-            var steps: [Step] = []
-            for step in replicaSteps {
-                steps.append(.replica(step))
-                if step == .carryOut { steps.append(.resumeRequests) }
-            }
-            return steps + [.endWaits, .serveReaders, .callServices, .finish]
-        }
     }
 
     /// The rare cases are indirect, so that the frequent ones are cheap to move.
@@ -73,6 +61,7 @@ package final class Node {
     private var disputes: DisputeReporter
     private var members: MembershipWatch
     private var stop: StopSequence
+    private var steps: [Step] = []
     private var actions: [Action] = []
 
     /// The senders use the contexts from `senderContext` on, which no connection may have.
@@ -189,7 +178,13 @@ package final class Node {
             updateLeaderPreference(&replica)
             if !webhooks.endpoints.isEmpty { replica.share(webhooks: webhooks.stateNames) }
         }
-        return replica.hasUnappliedEntries ? Step.applying : Step.usual
+        steps.removeAll(keepingCapacity: true)
+        for step in TurnStep.order(for: replica) {
+            steps.append(.replica(step))
+            if step == .carryOut { steps.append(.resumeRequests) }
+        }
+        steps += [.endWaits, .serveReaders, .callServices, .finish]
+        return steps
     }
 
     package func run(_ step: Step, _ replica: inout ReplicaNode) {
@@ -217,7 +212,7 @@ package final class Node {
             dialer.dispatch(
                 &replica,
                 keys: keys,
-                origin: Origin(configuration.node, in: configuration.region, at: wall),
+                origin: configuration.origin(at: wall),
                 isStopping: stop.phase.deadline != nil,
                 at: now
             )

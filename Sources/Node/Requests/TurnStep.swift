@@ -12,8 +12,8 @@ package enum TurnStep: Sendable {
     /// Peers and the disk work while committed entries are applied.
     ///
     /// The index comes before them, so that what they have looked up is still known when they are answered.
-    package static let applying: [TurnStep] = [.replicate, .carryOut, .driveIndex, .apply] + usual
-    package static let usual: [TurnStep] = [
+    private static let applying: [TurnStep] = [.replicate, .carryOut, .driveIndex, .apply] + usual
+    private static let usual: [TurnStep] = [
         .resumeChecks, .changeMembers, .dispatchWebhooks, .dispatchDials, .runReplica, .carryOut,
     ]
 

@@ -1,7 +1,7 @@
 package import Configuration
 import HTTP
 import Providers
-package import Raft
+import Raft
 import Replica
 import Requests
 import Telemetry
@@ -332,16 +332,11 @@ struct OperationReader {
     }
 }
 
-extension Origin {
-    /// Where and when a request came; the replica numbers it when it takes it.
-    package init(_ node: NodeID, in region: String, at wall: WallTime) {
-        let request = RequestID(node: node.number, incarnation: 0, sequence: 0)
-        self.init(node: node.number, region: region, receivedAt: wall, request: request)
-    }
-}
-
 extension NodeConfiguration {
-    fileprivate func origin(at wall: WallTime) -> Origin { Origin(node, in: region, at: wall) }
+    /// Where and when a request came; the replica numbers it when it takes it.
+    package func origin(at wall: WallTime) -> Origin {
+        Origin(node: node.number, region: region, receivedAt: wall, request: unnumberedRequest)
+    }
 
     package var unnumberedRequest: RequestID {
         RequestID(node: node.number, incarnation: 0, sequence: 0)
