@@ -14,11 +14,7 @@ package enum ChaosCommand {
             receiver run throughout. Then it heals the cluster, replays requests at every node, reads every
             timeline and feed, and checks the history. Evidence exported during the faults is verified after
             the nodes have stopped. Exits 1 if an invariant is violated.
-            The cluster also places calls through two local carriers, and may ring no more often than asked.
-            The fault members adds and removes an extra node, or replaces a member with a new node, founders
-            first and the leader included. The report says how many founders were removed.
-            The faults lasting-slow-disk, slow-disk-kill, thin-link and thin-link-kill last 15 s each, and the
-            cluster must decide meanwhile. A run of under 60 s has them only if --faults names no others.
+            Runs of under 60 s skip the faults that last 15 s, unless --faults names only those.
             Disk and clock faults need --faults-source; cluster/chaos builds Verdict and sets it.
 
             Ctrl-C ends the faults early and checks the history so far. A second Ctrl-C or SIGTERM stops at

@@ -141,7 +141,8 @@ package enum AttemptCommands {
         operands: ["ID"],
         summary: "cancel an open attempt",
         details: """
-            Uses the ingest token, which must be the opener's or have the decide scope. It is safe to repeat.
+            Sends the cluster file's tokens.ingest. Its client must have opened the attempt, or have the
+            decide scope. It is safe to repeat.
             Exits 1 if the attempt does not exist or has another outcome.
             """,
         options: [.json] + ClusterClient.options

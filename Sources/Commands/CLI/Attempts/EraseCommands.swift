@@ -8,8 +8,8 @@ package enum EraseCommands {
     private static let rounds = 5
 
     private static let remains = """
-        The bytes stay in each node's log for state.log_days (if unset, retention_days), and in its data files
-        for about three weeks. With log_days 7, a running node drops them after about 22 days.
+        The bytes stay in a running node's data files for about 22 days, and in its log for
+        state.log_days (if unset, retention_days).
         Backups and exported evidence are not reached.
         """
 

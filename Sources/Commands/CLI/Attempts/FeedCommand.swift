@@ -30,10 +30,12 @@ package struct FeedCommand {
             summary: summary,
             details: """
                 Prints one line per \(item): sequence, time, \(columns).
-                If a node fails, the next one continues without a gap or a duplicate. Exits 1 if the cursor is refused or
-                the feed's origin changes, as it does after a restore, and 3 if no node responds. Once started, --follow
-                outlasts an outage. To continue later, give --after with --origin; --follow prints the origin on
-                standard error. A token that is limited to flows gets only their \(item)s.
+                If a node fails, the next one continues without a gap or a duplicate. Once started, --follow
+                outlasts an outage. Exits 1 if --after is outside the feed, and 3 if no node responds.
+
+                The feed's origin is an ID that changes after a restore; the command then exits 1. --follow prints it
+                on standard error. To continue later, give it as --origin, with --after.
+                A token that is limited to flows gets only their \(item)s.
 
                 \(TimeText.help)
                 """,

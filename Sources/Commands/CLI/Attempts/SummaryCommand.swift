@@ -11,7 +11,8 @@ package enum SummaryCommand {
         name: "summary",
         summary: "count a period's outcomes, with the verified share",
         details: """
-            "share" is a row's verified share. By cause or state, "of all" is its share of all outcomes instead.
+            The column "share" is the verified part of a row's outcomes. With --by cause or state,
+            the column "of all" replaces it, and gives the row's share of all outcomes.
 
             \(TimeText.help)
             """,

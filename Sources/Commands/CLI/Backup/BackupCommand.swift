@@ -20,8 +20,7 @@ package enum BackupCommand {
             The backup does not contain the secrets file; keep a copy of that separately. It does not
             include callbacks that are still queued in a node's intake.
 
-            A node with a gap in its log refuses. If every node has a gap, --allow-gap copies only the log
-            after the gap. The state is complete either way.
+            A node refuses if entries are missing from the middle of its log (a gap).
             """,
         options: [
             .init(name: "--to", value: "DIR", help: "the backup directory"),

@@ -15,12 +15,12 @@ package enum CallCommand {
             Signs requests with the credentials in the cluster file, runs the documents that it gets, and
             prints what the caller hears. It needs no phone number and never requests a target's URL.
 
-            Without --attempt it opens an attempt, and without --keys it also passes it. With --attempt and
+            By default it opens an attempt and enters the right digits. With --attempt and
             no --keys it reads one entry a line from standard input; the end of the input is silence.
             An empty entry is silence too, and so is every entry after the last: --keys '' presses nothing.
             In --keys, the entry "drawn" enters the drawn digits that the prompt has spoken.
 
-            A fixed approval key needs --keys unless the cluster is local, since the API does not tell it.
+            The API does not reveal a flow's approve_key, so give it in --keys unless the cluster is local.
             A flow with a checker needs --subject, and reads standard input unless it has --keys. End an entry
             with # if its length may vary.
 

@@ -10,8 +10,9 @@ package enum ClockCommands {
         summary: "tell the cluster that its clocks are right",
         details: """
             Run this when verdict status asks for it, after you have checked the nodes' clocks. If log time is
-            ahead, new outcomes and proofs get the clocks' date within seconds. Retention stops waiting, and
-            deletes what is too old by that date. No recorded outcome changes. It is safe to repeat.
+            ahead, new outcomes and proofs get the clocks' date within seconds. Retention, which pauses
+            after a jump of the date, resumes and deletes what is too old. No recorded outcome changes.
+            It is safe to repeat.
             Exits 1 if this machine's clock differs from the cluster's by more than a minute.
 
             If the date has leapt by more than the retention period, the command shows the date, deletes nothing

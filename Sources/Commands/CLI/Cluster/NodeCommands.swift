@@ -104,7 +104,7 @@ package enum NodeCommands {
         details: """
             Use this when a node's state has diverged (quarantined in verdict status). The node keeps voting
             and acknowledging entries, and serves again once its state matches. Rebuild one node at a time:
-            a serving node refuses if too few other nodes are serving. If the state diverges again, empty
+            if node N still serves, it refuses when too few others do. If the state diverges again, empty
             the data directory except for intake-*.rec and run verdict readmit.
             """,
         options: [

@@ -48,7 +48,7 @@ package enum InitCommand {
                 name: "--decimal-mark",
                 value: "MARK",
                 help:
-                    "the . or , in your backend's amounts; the sample payments then check their variables"
+                    "the . or , in your backend's amounts; the sample flows then refuse bad amounts"
             ),
             .init(
                 name: "--webhook",

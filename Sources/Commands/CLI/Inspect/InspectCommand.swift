@@ -18,15 +18,14 @@ package enum InspectCommand {
         details: """
             Verifies the log, the checkpoint and its data files, the index files, PROMISE (the persisted term and
             vote), IDENTITY and the intake. If DIR is a backup, describes and verifies the backup. Changes nothing
-            and shows no digits, challenges or other secrets. Two states with the same sum are identical.
+            and shows no digits, challenges or other secrets. Equal checksums ("sum") mean identical states.
 
             Exits 1 and prints the file and offset if data is corrupt. An unfinished write at the end of the
             log is not corruption: the node truncates it at startup. On a running node the latest write may
             appear unfinished. Also exits 1 if DIR is neither a data directory nor a backup.
 
             --compare lists the attempts that differ between DIR and DIR2, and exits 1 if there are any.
-            If DIR holds a diagnostic copy of a diverged state, that copy is compared. After a rebuild,
-            DIR2 may therefore be DIR itself.
+            If the node saved a copy of its state when it diverged, that copy stands in for DIR.
             """,
         options: [
             .init(

@@ -21,14 +21,14 @@ package enum LocalCommands {
         .init(
             name: "--base-port",
             value: "P",
-            help: "the phone on P, HTTP on P+1…, peers on P+1001… (default 8100)"
+            help: "verdict phone on P, HTTP on P+1…, peers on P+1001… (default 8100)"
         ),
         .init(name: "--tls", help: "serve HTTPS, with certificates from DIR/ca.pem"),
         .init(name: "--checker", help: "add the flow pin, whose digits a checker on P+1000 judges"),
         .init(
             name: "--backend",
             value: "PORT",
-            help: "send calls to your backend on this port; implies --checker"
+            help: "allow redirects to your backend on this port; also sets --checker"
         ),
     ]
 

@@ -132,7 +132,7 @@ package enum MembershipCommands {
         summary: "change node N's addresses",
         details: """
             Start the node at its new addresses first: the leader checks that it answers there. Addresses that
-            are left out stay, except a public origin that equalled the HTTP address.
+            are left out stay. If the public origin was the HTTP address, --http changes both.
             \(exitStatuses)
             """,
         options: addressOptions + options

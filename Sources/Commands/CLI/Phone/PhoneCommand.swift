@@ -15,12 +15,11 @@ package enum PhoneCommand {
             Calls ring one after another; further requests are accepted meanwhile. The numbers +15005550001
             to +15005550004 are refused as invalid, unreachable, not permitted and blocked.
 
-            Test numbers act by themselves, and at the same time: +15005550200 passes, …201 is busy, …202 does
+            Calls to test numbers need no input, and run in parallel: +15005550200 passes, …201 is busy, …202 does
             not answer, …203 is voicemail, …204 hangs up, …205 enters wrong digits, and …206 reports fraud.
+            In a code flow, …200 reports the outcome verified without entering digits.
 
-            The phone sends requests only to the nodes of the cluster file, and to allowed targets at
-            http://127.0.0.1, such as that of cluster/up --backend. It signs them as Twilio does, always uses
-            POST, and runs the verbs Say, Play, Pause, Gather, Redirect and Hangup.
+            The phone posts only to the cluster's nodes, and to allowed targets at http://127.0.0.1.
 
             Runs until interrupted. With --calls, it exits 1 if a call broke off with an error. With --inbound,
             it makes one call to your backend instead, and exits in the same way.
@@ -32,7 +31,7 @@ package enum PhoneCommand {
                 help: "the entries for each call, separated by commas"
             ),
             .init(name: "--calls", value: "N", help: "exit after this many calls"),
-            .init(name: "--inbound", value: "URL", help: "call a number that has this voice URL"),
+            .init(name: "--inbound", value: "URL", help: "simulate an inbound call to this URL"),
             .wait, .cluster,
         ]
     ) { arguments throws(CommandFailure) in try run(arguments) }

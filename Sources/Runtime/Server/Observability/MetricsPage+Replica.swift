@@ -23,7 +23,7 @@ extension MetricsPage {
         )
         text.gauge(
             "verdict_retention_delay_seconds",
-            "How far retention is behind, while it waits for a new date to be confirmed.",
+            "How overdue deletions are after a jump of the date; see verdict clock confirm.",
             replica.machine.calendar.retentionDelay(at: replica.machine.time)
         )
         text.gauge(
@@ -76,7 +76,7 @@ extension MetricsPage {
         )
         text.counter(
             "verdict_raft_inferred_commits_total",
-            "Commit index advances that this node inferred.",
+            "Commits that this node deduced from acknowledgements before the leader announced them.",
             replica.raft.inferredCommits
         )
         text.gauge(
@@ -86,7 +86,7 @@ extension MetricsPage {
         )
         text.gauge(
             "verdict_raft_mean_decision_seconds",
-            "Mean network time of a decision over all regions, with the current and the best leader.",
+            "Estimated network time of a decision, averaged over regions; leader is this or best.",
             by: "leader",
             [
                 ("this", placement.mean.map(Seconds.nanoseconds)),
@@ -131,7 +131,7 @@ extension MetricsPage {
         let room = replica.diskRoom
         text.histogram(
             "verdict_journal_sync_duration_seconds",
-            "Time of one sync of the journal.",
+            "Time of one sync of the journal, which is the log on disk.",
             metrics.syncTime
         )
         text.counter("verdict_journal_syncs_total", "Syncs of the journal.", metrics.journalSyncs)
@@ -203,7 +203,7 @@ extension MetricsPage {
         )
         text.gauge(
             "verdict_attempts_settled",
-            "Attempts with a record on disk; an estimate once there is an index file.",
+            "Attempts written to a checkpoint's data files; may be an estimate.",
             replica.machine.settledCount
         )
         text.counter(
@@ -219,7 +219,7 @@ extension MetricsPage {
         text.gauge("verdict_state_runs", "Data files of the newest checkpoint.", files.count)
         text.gauge(
             "verdict_state_bytes",
-            "Bytes of the checkpoint's data files, all and live.",
+            "Bytes of the checkpoint's data files; kind is all, or live (not superseded).",
             by: "kind",
             [("all", files.bytes), ("live", files.liveBytes)]
         )
@@ -270,7 +270,7 @@ extension MetricsPage {
         )
         text.counter(
             "verdict_intake_not_recorded_total",
-            "Committed intake callbacks not recorded because the attempt was full or unknown.",
+            "Queued callbacks dropped because their attempt was unknown or at its size limit.",
             counters.intakeNotRecorded
         )
         text.counter(
@@ -294,7 +294,7 @@ extension MetricsPage {
         let condition = replica.condition
         text.gauge(
             "verdict_node_condition",
-            "1 for the condition this node is in.",
+            "1 for this node's condition, such as healthy, repairing or quarantined.",
             by: "condition",
             NodeCondition.allCases.map { ($0.name, $0 == condition) }
         )
@@ -305,7 +305,7 @@ extension MetricsPage {
         )
         text.counter(
             "verdict_peers_refused_total",
-            "Peer handshakes refused because the peer's data directory is not the admitted one.",
+            "Peer handshakes refused because the peer's data directory was emptied or replaced.",
             peers.refusedPeers
         )
         text.gauge(
@@ -321,7 +321,7 @@ extension MetricsPage {
         )
         text.counter(
             "verdict_digest_unchecked_total",
-            "Agreed digests not compared because the local digest was no longer kept.",
+            "Comparisons skipped because the majority's digest came after this node dropped its own.",
             replica.machine.counters.uncheckedDigests,
             carry: .highest
         )

@@ -181,7 +181,7 @@ struct MetricsPage {
         )
         text.counter(
             "verdict_polls_total",
-            "Polls answered from state.",
+            "Polls answered; a poll writes nothing to the log.",
             node.frontEnd.metrics.polls
         )
         text.counter(
@@ -204,7 +204,7 @@ struct MetricsPage {
         metrics.outcomes.write(to: &text)
         text.counter(
             "verdict_refusals_total",
-            "This node's requests that the state machine refused, by reason; sum over the nodes.",
+            "This node's requests refused because of stored state, such as a lock; sum over the nodes.",
             by: "reason",
             node.frontEnd.metrics.refusals.series(named: \.name)
         )
@@ -213,12 +213,12 @@ struct MetricsPage {
     private mutating func writeFeed(_ replica: borrowing ReplicaNode) {
         text.gauge(
             "verdict_feed_items",
-            "Length of the feed at this node, including forgotten items.",
+            "Length of the feed at this node, including items deleted for their age.",
             replica.machine.feed.count
         )
         text.gauge(
             "verdict_alerts",
-            "Fraud reports and locks in the alert stream at this node, including forgotten ones.",
+            "Fraud reports and locks at this node, including those deleted for their age.",
             replica.machine.alerts.count
         )
         text.gauge(
@@ -338,14 +338,14 @@ struct MetricsPage {
         func gauge(_ name: String, _ help: String, _ value: (WebhookStatus) -> some MetricValue) {
             text.gauge(name, help, by: "webhook", webhooks.map { ($0.settings.name, value($0)) })
         }
-        gauge("verdict_webhook_lag", "Feed items that the endpoint's cursor has not passed.", \.lag)
+        gauge("verdict_webhook_lag", "Feed items not yet tried or filtered out.", \.lag)
         gauge("verdict_webhook_retries", "Failed deliveries that will be tried again.") {
             $0.state?.retries.count ?? 0
         }
         gauge("verdict_webhook_dead_letters", "Deliveries that failed their last retry.") {
             $0.state?.deadLetters.count ?? 0
         }
-        gauge("verdict_webhook_skipped", "Feed items that were forgotten before their delivery.") {
+        gauge("verdict_webhook_skipped", "Undelivered feed items deleted for their age.") {
             $0.state?.skipped ?? 0
         }
         gauge("verdict_webhook_paused", "1 while the endpoint is paused.") {

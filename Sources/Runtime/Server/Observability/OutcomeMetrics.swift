@@ -117,7 +117,7 @@ struct OutcomeMetrics {
         )
         text.counter(
             "verdict_amount_warnings_total",
-            "Attempts opened with a guessed amount under this node's leadership; sum over the nodes.",
+            "Opens with a warning about an ambiguous amount, under this node's leadership; sum over the nodes.",
             by: "flow",
             flows.map { ($0.name, $0.warnedOpens) }
         )
