@@ -71,6 +71,19 @@ struct CarrierErrorTests {
         }
     }
 
+    @Test("a long explanation is understood like a short one")
+    func longExplanation() throws {
+        let advice = String(repeating: " Please see the documentation.", count: 40)
+        for (provider, start) in [
+            ("bandwidth", "{'description':'Invalid from: 555."),
+            ("plivo", "{'error':'Invalid from number 555"),
+        ] {
+            let refusal = try result(provider, 400, start + advice + "'}")
+            #expect(refusal.kind == .declined, "\(provider)")
+            #expect(refusal.detail.hasPrefix("status 400, code from: the caller ID"))
+        }
+    }
+
     @Test("a fraud block, an invalid number and an unknown code are final")
     func destination() throws {
         let cases: [(String, Int, String)] = [

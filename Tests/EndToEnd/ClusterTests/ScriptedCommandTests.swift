@@ -182,6 +182,25 @@ extension ClusterTests {
             }
         }
 
+        @Test("a job may make the backup's directory itself, and lock the one above it")
+        func jobWithOwnLock() throws {
+            try withCluster(nodes: 1) { cluster in
+                let parent = cluster.directory + "/backups"
+                let copy = parent + "/copy"
+                try FileManager.default.createDirectory(
+                    atPath: copy,
+                    withIntermediateDirectories: true
+                )
+                let descriptor = unsafe open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+                defer { close(descriptor) }
+                let locked = flock(descriptor, LOCK_EX | LOCK_NB)
+                try #require(locked == 0)
+                let words = ["backup", "--to", copy, "--cluster", cluster.clusterFile]
+                let run = try cluster.command(words)
+                #expect(run.status == 0, "\(run)")
+            }
+        }
+
         @Test("without locks, the backup that writes first wins", arguments: [1, 2])
         func unlockedBackup(responsesBeforeWinner: Int) throws {
             let state = """

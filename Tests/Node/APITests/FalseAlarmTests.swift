@@ -41,7 +41,7 @@ struct FalseAlarmTests {
         arguments: [
             #"{"flow":"once","subject":"ann"}"#, #"{"flow":"app","dial":{"to":"+15005550006"}}"#,
             #"{"flow":"app","dial":{"to":"+442079460000"}}"#, #"{"flow":"app","dial":{"to":"12"}}"#,
-            nil,
+            #"{"flow":"app","dial":{"to":"+15005550006","extension":"x y"}}"#, nil,
         ]
     )
     func isolatedRefusals(body: String?) throws {
@@ -63,6 +63,27 @@ struct FalseAlarmTests {
             #expect(try cluster.criticalCodes() == [])
             for _ in 0..<10 { _ = try cluster.open("other", at: 2, body: #"{"flow":"gone"}"#) }
             #expect(try cluster.criticalCodes() == ["opens_refused"])
+        }
+    }
+
+    @Test("a locked person who asks again and again")
+    func lockedSubject() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            try cluster.start(flows: "pin: { kind: 'code', max_failures: 2, lock_seconds: 900 }")
+            try cluster.begin("va_0", flow: "pin", #""subject":"ann","#)
+            for digits in ["000001", "000002"] {
+                try cluster.report(
+                    "va_0",
+                    #"{"event":"digits","digits":"\#(digits)"}"#,
+                    key: digits
+                )
+            }
+            let body = #"{"flow":"pin","subject":"ann"}"#
+            for number in 1...20 {
+                #expect(try cluster.open("va_\(number)", at: 1, body: body).status == 429)
+                cluster.replicas.run(for: .seconds(1))
+            }
+            #expect(try cluster.criticalCodes() == [])
         }
     }
 

@@ -96,6 +96,24 @@ struct FilteredReadTests {
         }
     }
 
+    @Test(
+        "a client may ask for a stream among other types, in any case and with parameters",
+        arguments: [
+            "application/json, Text/Event-Stream; q=0.9", "text/event-stream;charset=utf-8",
+        ]
+    )
+    func acceptedTypes(accept: String) throws {
+        try withTeam { cluster in
+            let (token, node) = (VirtualCluster.token(of: "shop"), try #require(cluster.nodes[1]))
+            let stream = try cluster.connect(1)
+            try stream.send(
+                Wire.request("GET", "/v1/feed", token: token, headers: [("Accept", accept)])
+            )
+            cluster.replicas.run(for: .milliseconds(100))
+            #expect(node.sockets.streams.values.count == 1)
+        }
+    }
+
     @Test("a waiting reader and a stream get only the team's items, and sleep through the others")
     func waiting() throws {
         try withTeam { cluster in

@@ -201,6 +201,7 @@ struct ListeningTests {
                 ("fr_CA", "fr-CA"), ("zh-Hant-HK", "zh-HK"), ("zh_CN_#Hans", "zh-CN"),
                 ("no", "nb-NO"), ("es__#u-ms-metric", "es-ES"), ("es_MX_#u-ms-metric", "es-MX"),
                 ("it-CH-u-ca-gregory", "it-CH"), ("de", "de-CH"), ("sw", "en-US"),
+                ("es_MX_#u-fw-mon-ms-metric-mu-celsius", "es-MX"),
             ]
             for (number, (asked, given)) in rows.enumerated() {
                 let body = #"{"flow":"pay","language":"\#(asked)","variables":{"amount":"$100"}}"#

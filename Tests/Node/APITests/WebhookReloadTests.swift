@@ -203,6 +203,22 @@ struct WebhookReloadTests {
         }
     }
 
+    @Test("thousands of another team's outcomes that turn out to be retired pause no webhook")
+    func manyRetired() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            let leader = try cluster.leader()
+            let old = try cluster.settings(of: leader)
+            try cluster.openMany(10_400, flow: "fresh", at: cluster.addFreshFlow(isListed: false))
+            cluster.replicas.run(for: .seconds(15))
+            try cluster.nodes[leader]?.reload(old, cluster.secrets())
+            #expect(cluster.posted().isEmpty)
+            try cluster.decide("own", flow: "app")
+            #expect(cluster.posted() == ["own"])
+            #expect(try cluster.webhooks().contains(#""retries":5400,"dead_letters":5000"#))
+        }
+    }
+
     @Test("a new webhook starts at the first node's reload")
     func added() throws {
         try withCluster { cluster in
