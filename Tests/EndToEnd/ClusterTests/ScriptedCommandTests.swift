@@ -33,11 +33,9 @@ extension LocalCluster {
         return ["LD_PRELOAD": try compileLibrary(source, at: "\(directory)/\(call)")]
     }
 
-    fileprivate func startJob(_ words: [String], _ variables: [String: String] = [:]) throws
-        -> Child
-    {
+    fileprivate func startJob(_ words: [String]) throws -> Child {
         let path = "\(directory)/\(UUID())"
-        return try Child(words, output: path + ".out", errors: path + ".err", variables: variables)
+        return try Child(words, output: path + ".out", errors: path + ".err")
     }
 }
 
@@ -168,30 +166,15 @@ extension ClusterTests {
             )
         }
 
-        @Test("a backup refuses a directory that another is using")
-        func lockedBackup() throws {
-            try withCluster(nodes: 1, starts: false) { cluster in
-                let node = try FakeChecker()
-                let file = try cluster.jobFile([1: node.nodeOrigin])
-                let words = ["backup", "--to", cluster.directory + "/copy", "--cluster", file]
-                let first = try cluster.startJob(words)
-                defer { first.end() }
-                _ = try node.next()
-                let second = try cluster.command(words)
-                #expect(second.status == 1 && second.errors.contains("is in use"), "\(second)")
-            }
-        }
-
-        @Test("a job may make the backup's directory itself, and lock the one above it")
+        @Test("a job may make the backup's directory itself, and hold a lock on it")
         func jobWithOwnLock() throws {
             try withCluster(nodes: 1) { cluster in
-                let parent = cluster.directory + "/backups"
-                let copy = parent + "/copy"
+                let copy = cluster.directory + "/copy"
                 try FileManager.default.createDirectory(
                     atPath: copy,
                     withIntermediateDirectories: true
                 )
-                let descriptor = unsafe open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+                let descriptor = unsafe open(copy, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
                 defer { close(descriptor) }
                 let locked = flock(descriptor, LOCK_EX | LOCK_NB)
                 try #require(locked == 0)
@@ -201,36 +184,30 @@ extension ClusterTests {
             }
         }
 
-        @Test("without locks, the backup that writes first wins", arguments: [1, 2])
-        func unlockedBackup(responsesBeforeWinner: Int) throws {
+        @Test("of two backups into one directory, the first to write wins", arguments: [1, 2])
+        func twoBackups(responsesBeforeWinner: Int) throws {
             let state = """
                 {"backup":"b","node":1,"cluster":"c","state":"ready","entry":{"term":1,"index":1},
                  "log_from":1,"files":[{"file":"CHECKPOINT","bytes":9,"checksum":0}]}
                 """
-            try unlessNotHere {
-                try withCluster(nodes: 1) { cluster in
-                    let noLocks = try cluster.failing("flock", with: "ENOLCK")
-                    let node = try FakeChecker()
-                    let copy = cluster.directory + "/copy"
-                    let words = ["backup", "--to", copy, "--cluster"]
-                    let loser = try cluster.startJob(
-                        words + [cluster.jobFile([1: node.nodeOrigin])],
-                        noLocks
-                    )
-                    for _ in 0..<responsesBeforeWinner { try node.next().answer(200, state) }
-                    // The request for the list of files, or for the first file.
-                    let held = try node.next()
-                    #expect(try cluster.command(words + [cluster.clusterFile], noLocks).status == 0)
-                    let checkpoint = try cluster.text(copy + "/CHECKPOINT")
-                    held.answer(200, state)
-                    try node.next().answer(200, "")
-                    #expect(try loser.exitStatus() == 1)
-                    #expect(
-                        loser.errors.contains("is in use") && !loser.errors.contains("remove"),
-                        "\(loser.errors)"
-                    )
-                    #expect(try cluster.text(copy + "/CHECKPOINT") == checkpoint)
-                }
+            try withCluster(nodes: 1) { cluster in
+                let node = try FakeChecker()
+                let copy = cluster.directory + "/copy"
+                let words = ["backup", "--to", copy, "--cluster"]
+                let loser = try cluster.startJob(words + [cluster.jobFile([1: node.nodeOrigin])])
+                for _ in 0..<responsesBeforeWinner { try node.next().answer(200, state) }
+                // The request for the list of files, or for the first file.
+                let held = try node.next()
+                #expect(try cluster.command(words + [cluster.clusterFile]).status == 0)
+                let checkpoint = try cluster.text(copy + "/CHECKPOINT")
+                held.answer(200, state)
+                try node.next().answer(200, "")
+                #expect(try loser.exitStatus() == 1)
+                #expect(
+                    loser.errors.contains("is in use") && !loser.errors.contains("remove"),
+                    "\(loser.errors)"
+                )
+                #expect(try cluster.text(copy + "/CHECKPOINT") == checkpoint)
             }
         }
     }

@@ -38,8 +38,6 @@ package enum BackupCommand {
             )
         }
         let client = try ClusterClient(arguments)
-        let lock = try BackupLock(directory)
-        defer { withExtendedLifetime(lock) {} }
         var disk = try open(directory)
         var transfer = try BackupTransfer(client, allowsGap: arguments.has("--allow-gap"))
         let (found, isCompared): (BackupInspection, Bool?)
@@ -49,7 +47,7 @@ package enum BackupCommand {
             transfer.end()
             // Never advise removing another process's files.
             if !transfer.hasWritten, (try? disk.list())?.isEmpty == false {
-                throw BackupLock.inUse(directory)
+                throw inUse(directory)
             }
             throw CommandFailure(
                 error.status,
@@ -83,6 +81,14 @@ package enum BackupCommand {
                 : BackupReport.text(found, directory: directory)
         )
         return .done
+    }
+
+    /// Of two backups into one directory, the one that creates the first file wins.
+    fileprivate static func inUse(_ directory: String) -> CommandFailure {
+        CommandFailure(
+            .no,
+            "\(directory) is in use by another process; nothing was written, so choose another directory"
+        )
     }
 
     /// Makes the directory, or takes one that is empty.
@@ -191,7 +197,7 @@ private struct BackupTransfer {
         } catch JournalError.disk(let error) where error.code == EEXIST {
             // Every backup begins with the same file, which only one can create.
             hasWritten = false
-            throw BackupLock.inUse(directory)
+            throw BackupCommand.inUse(directory)
         } catch let failure as CommandFailure {
             throw failure
         } catch {
