@@ -30,16 +30,16 @@ extension ClusterTests {
     ///
     /// The recorded requests include reads of the attempts with their dials, of timelines and of subjects.
     /// No answer depends on the date: the log sets a retention of 100 years, the guess locks have no end,
-    /// and the fraud locks ended during the recording.
+    /// and the fraud locks and the timed locks of level 9 ended during the recording.
     ///
-    /// Levels 4 to 8 have their additions twice: attempts named `*_1` are in the directory's checkpoint, and `*_2`
+    /// Levels 4 to 9 have their additions twice: attempts named `*_1` are in the directory's checkpoint, and `*_2`
     /// in the log after it. `spanning` is open in the checkpoint. `f0` and its like fill the first index file.
     /// From level 6, the clock leapt five minutes ahead and returned, once before the checkpoint and once after it.
     /// From level 7, the node twice started from a copy. The checkpoint is that of the second restore entry, so
     /// `resumed_2`, `lost_2` and `queued*_1` are open in it.
     @Suite("upgrades from level 3 and later")
     struct UpgradesFromLevel3 {
-        static let releases = (3...8).map(OldRelease.init)
+        static let releases = (3...9).map(OldRelease.init)
 
         private func prepare(_ cluster: LocalCluster, for old: OldRelease) throws -> Services {
             try old.adopt(cluster)
@@ -58,7 +58,7 @@ extension ClusterTests {
         }
 
         private func expectState(of old: OldRelease, _ cluster: LocalCluster, at node: Int) throws {
-            let feed = items(of: try cluster.get("/v1/feed", at: node).text)
+            let feed = items(of: try cluster.get("/v1/feed?limit=1000", at: node).text)
             let recordedFeed = try recordedItems("feed.json", of: old)
             #expect(feed.hasPrefix(recordedFeed), "\(feed)")
             let alerts = items(of: try cluster.get("/v1/alerts", at: node).text)
@@ -161,6 +161,43 @@ extension ClusterTests {
                 #expect(
                     try cluster.open("fifth", at: 1, body: body).problem?.name == "subject-locked"
                 )
+            }
+        }
+
+        @Test("the typed entries and warnings of level 9 stay, and its ended locks still count")
+        func typedEntriesAndLocks() throws {
+            let old = OldRelease(level: 9)
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try old.adopt(cluster)
+                try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
+                try cluster.start(
+                    flows:
+                        "capped: { kind: 'code', max_failures: 1, lock_seconds: 1, max_locks: 2 }"
+                )
+                try old.expectRecordedResponses(cluster, containing: "/old_proof_")
+                let right = #"{"event":"digits","digits":"482913","channel":"web"}"#
+                let wrong = #"{"event":"digits","digits":"000000","channel":"web"}"#
+                let passed = #""call_verified":true"#
+                for half in 1...2 {
+                    let retry = try cluster.report("typed_\(half)", right, key: "typed").text
+                    #expect(retry.contains(passed), "\(retry)")
+                    let later = try cluster.report("typed_\(half)", wrong, key: "later").text
+                    #expect(!later.contains(passed), "\(later)")
+
+                    let lasting = #"{"flow":"capped","subject":"lasting_\#(half)"}"#
+                    let refused = try cluster.open("refused_\(half)", at: 1, body: lasting)
+                    #expect(refused.problem?.name == "subject-locked")
+
+                    // This subject's first lock has ended, so its second has no end.
+                    let timed =
+                        #"{"flow":"capped","subject":"timed_\#(half)","challenge":{"digits":"482913"}}"#
+                    let opened = try cluster.open("second_\(half)", at: 1, body: timed)
+                    try #require(opened.status == 201)
+                    _ = try cluster.report("second_\(half)", wrong, key: "try-1")
+                    let subject = try cluster.get("/v1/subjects/timed_\(half)", at: 1).text
+                    let locks = #""locks":[{"reason":"failures","flow":"capped"}]"#
+                    #expect(subject.contains(locks), "\(subject)")
+                }
             }
         }
 

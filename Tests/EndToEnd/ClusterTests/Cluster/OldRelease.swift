@@ -237,12 +237,13 @@ extension OldRelease {
         // A restored feed first needs its new origin.
         let recorded = try recordedFeed().items
         try eventually("the open attempt has expired") {
-            let page: FeedPageDocument = try cluster.decode(cluster.get("/v1/feed", at: node))
+            let response = try cluster.get("/v1/feed?limit=1000", at: node)
+            let page: FeedPageDocument = try cluster.decode(response)
             return page.items.count > recorded.count
         }
         try expectRecordedResponses(cluster, at: node)
 
-        let items = try cluster.feedPage(at: node).items
+        let items = try cluster.feedPage("?limit=1000", at: node).items
         #expect(Array(items.dropLast()) == recorded)
         #expect(items.last?.attempt == "left_open" && items.last?.state == "expired")
     }

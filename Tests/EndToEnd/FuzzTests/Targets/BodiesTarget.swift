@@ -18,7 +18,7 @@ struct BodiesTarget: FuzzTarget {
     /// The flows are those of the newest release's backup.
     init() throws {
         var flows: [String: ConfiguredFlow] = [:]
-        for case .defineFlow(let flow) in try ReleasedBackup(level: .eight).commands() {
+        for case .defineFlow(let flow) in try ReleasedBackup(level: .nine).commands() {
             flows[flow.name] = ConfiguredFlow(definition: flow, targets: [])
         }
         attempt = try Example.attempt()

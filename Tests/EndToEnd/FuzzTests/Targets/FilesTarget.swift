@@ -32,7 +32,7 @@ struct FilesTarget: FuzzTarget {
 
     init() throws {
         backup = try FixtureDisk(fixture: "backup-1.txt")
-        newest = try ReleasedBackup(level: .eight)
+        newest = try ReleasedBackup(level: .nine)
         newestManifest = try newest.manifest()
         directory = try FixtureDisk(fixture: "directory-2.txt")
         try addIndexAndIntake()
