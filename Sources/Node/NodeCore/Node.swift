@@ -123,7 +123,7 @@ package final class Node {
         dialer.use(applied.dialing, fresh, budget)
         checkers.use(applied.checkers, budget)
         webhooks.use(applied, budget, at: now)
-        replica.share(webhooks: webhooks.stateNames)
+        replica.share(webhooks: webhooks.announcements)
         administration.reload(applied)
         reporter.use(applied, fresh)
         frontEnd.reload(applied, fresh)
@@ -176,7 +176,7 @@ package final class Node {
         frontEnd.needsTurn = false
         if isSweep {
             updateLeaderPreference(&replica)
-            if !webhooks.endpoints.isEmpty { replica.share(webhooks: webhooks.stateNames) }
+            if !webhooks.endpoints.isEmpty { replica.share(webhooks: webhooks.announcements) }
         }
         steps.removeAll(keepingCapacity: true)
         for step in TurnStep.order(for: replica) {

@@ -2,7 +2,9 @@
 import API
 import Findings
 import HTTP
+import Replica
 import Testing
+import Verification
 
 extension VirtualCluster {
     fileprivate func start(webhook settings: String) throws {
@@ -76,6 +78,27 @@ extension VirtualCluster {
 
 @Suite("a reload of webhooks")
 struct WebhookReloadTests {
+    @Test(
+        "nodes announce their states and flows, so that a leader of 0.8.0 keeps what it has postponed"
+    )
+    func announcement() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app'], states: ['cancelled']")
+            var announced: Set<WebhookAnnouncement> = []
+            cluster.replicas.intercept = { _, _, message in
+                if case .webhooks(let webhooks) = message { announced.formUnion(webhooks) }
+                return message
+            }
+            cluster.replicas.run(for: .seconds(1))
+            let own = WebhookAnnouncement(
+                name: "crm",
+                states: [.cancelled],
+                flows: FlowFilter(["app"])
+            )
+            #expect(announced == [own])
+        }
+    }
+
     @Test(
         "a new flow's outcomes wait for a leader that is reloaded last or replaced, and hold no others up",
         arguments: [false, true]

@@ -94,7 +94,15 @@ enum FrameSamples {
                     }()
                 )
             ),
-            .message(.webhooks(["crm", "alerts/desk"])),
+            .message(
+                .webhooks([
+                    .init(
+                        name: "crm",
+                        states: [.verified, .rejected],
+                        flows: .init(["login", "pay"])
+                    ), .init(name: "alerts/desk", states: [], flows: .all),
+                ])
+            ),
             .message(
                 .details(
                     NodeDetails(

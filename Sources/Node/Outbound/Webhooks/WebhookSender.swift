@@ -63,7 +63,11 @@ package final class WebhookSender {
         )
     }
 
-    package var stateNames: [String] { endpoints.map(\.settings.stateName) }
+    package var announcements: [WebhookAnnouncement] {
+        endpoints.map(\.settings).map {
+            WebhookAnnouncement(name: $0.stateName, states: $0.states, flows: $0.flows)
+        }
+    }
 
     /// Takes what the replica has applied, in any role.
     package func note(_ observations: [Observation]) {

@@ -33,8 +33,8 @@ extension ReplicaNode {
     }
 
     /// Announces this node's webhooks, so that whichever node leads registers them.
-    package mutating func share(webhooks: [String]) {
-        configuration.state.add(webhooks: webhooks)
+    package mutating func share(webhooks: [WebhookAnnouncement]) {
+        configuration.state.add(webhooks: webhooks.map(\.name))
         broadcast(.webhooks(webhooks), fromLevel: .eight)
     }
 

@@ -159,10 +159,10 @@ extension PeerMessage {
             out.append(Tag.membership)
             out.append(block: membership.encoded)
         case .leaving(let isReady): out += [Tag.leaving, isReady ? 1 : 0]
-        case .webhooks(let names):
+        case .webhooks(let webhooks):
             out.append(Tag.webhooks)
-            out.append(littleEndian: UInt32(names.count))
-            for name in names { WebhookAnnouncement.encode(name, into: &out) }
+            out.append(littleEndian: UInt32(webhooks.count))
+            for webhook in webhooks { webhook.encode(into: &out) }
         case .services(let report):
             out.append(Tag.services)
             report.encode(into: &out)
@@ -208,11 +208,11 @@ extension PeerMessage {
         case Tag.membership: self = .membership(try reader.membership())
         case Tag.leaving: self = .leaving(isReady: try reader.bool())
         case Tag.webhooks:
-            var names: [String] = []
+            var webhooks: [WebhookAnnouncement] = []
             for _ in 0..<(try reader.count(minimumSize: 12, field: "number of webhooks")) {
-                names.append(try WebhookAnnouncement.name(from: &reader))
+                webhooks.append(try WebhookAnnouncement(from: &reader))
             }
-            self = .webhooks(names)
+            self = .webhooks(webhooks)
         case Tag.services: self = .services(try ServiceReport(from: &reader))
         case Tag.diagnostics:
             self = .diagnostics(

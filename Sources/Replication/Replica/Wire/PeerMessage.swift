@@ -37,8 +37,8 @@ package enum PeerMessage: Hashable, Sendable {
     case stopForRemoval(term: Term)
     /// The sender was told to stop, and can be removed if it `isReady`; sent only to a node that supports level 3.
     case leaving(isReady: Bool)
-    /// The names of the sender's; sent only to a node that has announced level 8.
-    case webhooks([String])
+    /// The sender's; sent only to a node that has announced level 8.
+    case webhooks([WebhookAnnouncement])
     /// Sent only to a node that has announced level 8.
     case services(ServiceReport)
     /// For operators, in the server's own format; sent only to a node that has announced level 8.
