@@ -5,8 +5,8 @@ import Verification
 /// Responses are recomputed, not stored, so an edit of the rules could change the answers of old attempts.
 ///
 /// There is one hash per scenario. They are from commit 90838736, for level 4 from defb77a7, for 5 from 3cfaaefe, for
-/// 6 from b8a0e6fc, and for 7 from 27d0deb4. Change them only together with the explorer's events or scenarios, and take
-/// the new ones before you touch a rule.
+/// 6 from b8a0e6fc, for 7 from 27d0deb4, and for 8 from 7200e7b9. Change them only together with the explorer's events or
+/// scenarios, and take the new ones before you touch a rule.
 @Suite("the released levels keep their responses and state digests")
 struct PinnedBehaviorTests {
     /// By level and depth.
@@ -186,6 +186,41 @@ struct PinnedBehaviorTests {
                 0xe214_6c21_d683_c332, 0x5af6_c892_70ed_5a65, 0x4769_1d00_404c_806b,
                 0x9edd_9f4c_fae8_d30f, 0x1368_b07a_30db_2150, 0x69fe_b480_9e4d_3b91,
                 0x9d29_ac90_10f8_5c69,
+            ],
+        ],
+        .eight: [
+            3: [
+                0x5f5d_c018_031d_10d1, 0xce49_0f53_fc3a_2a0b, 0x157e_9a59_ab95_5412,
+                0xebff_826e_fb82_9b14, 0x8eb3_c407_b108_c1ec, 0x6b1d_a2fc_1811_06ab,
+                0xfe95_0159_e430_8704, 0xb0c6_994b_f0dc_5378, 0xec50_1084_2a33_5f13,
+                0x975d_8b48_efca_acec, 0x770f_8fe3_be8a_b27c, 0x8c35_dffa_6ad9_6746,
+                0x4efa_0b88_b142_a259, 0xed75_467a_848a_2c5e, 0xdd99_c9dd_5151_658c,
+                0x4d57_33f0_f20d_ad11, 0x675c_09d4_7934_dba2, 0x2cb5_c927_1872_98bb,
+                0xdc9a_487c_5fe2_126a, 0x379a_4dbc_dc3b_df99, 0x7418_ee63_92e5_ae11,
+                0xda10_c284_b1ff_e35e, 0xb403_45c1_d0b3_c78a, 0xcf12_39e7_61b3_3791,
+                0x4fb8_16ed_d616_2f95,
+            ],
+            4: [
+                0x297c_532c_4b51_e71b, 0x8490_a3a3_6e3f_3cca, 0xbae9_7666_cde5_48ef,
+                0x8f18_3a90_d041_3696, 0x9067_b38d_4f79_cad8, 0x5fb4_eff8_a32b_1b76,
+                0xa801_66ed_3533_26fc, 0x9f7e_841f_f484_050c, 0x4076_e4ed_6ed3_0d20,
+                0x91f5_8360_7667_114f, 0x099b_a51a_ea19_c649, 0xd11c_ad71_cecf_53e0,
+                0xa330_cb52_50d6_613d, 0x700c_7fb4_8140_f734, 0x3da9_ebd8_5152_93d5,
+                0x59db_1d63_4e6b_63a0, 0xe410_4c91_3add_68a2, 0xc742_1a4e_b919_35e1,
+                0x66c8_7ace_1ade_4e60, 0xb6eb_5ade_6937_e7b1, 0xbe25_3e8a_7b42_a712,
+                0x5be5_b11d_3fda_c024, 0x35ef_b226_e60a_1425, 0x3122_6e02_0784_0ee8,
+                0xd15f_4e55_a3a9_e310,
+            ],
+            5: [
+                0x34b1_5f35_1eab_2e72, 0xde94_6176_a1a9_8e9d, 0x2ed8_aeed_b947_826f,
+                0x16cc_861b_ef87_5921, 0x3cae_f287_d501_d002, 0x06da_05f0_e9ef_8159,
+                0x7a78_aa91_20c6_cb1f, 0xf9ae_1c2b_4280_2917, 0xc0ef_d0f4_cd1c_a2a8,
+                0xc68b_e806_64c3_5e21, 0x069d_9361_683d_8fa1, 0xb02f_eec9_0a35_5435,
+                0xca6c_0624_4ae3_4217, 0xfef3_d3e9_2df4_80b2, 0x1f18_e5b2_e745_cee0,
+                0xc645_84ca_45de_a9d0, 0x1120_2e17_6c69_1a03, 0x8b39_561d_104c_abdd,
+                0x607d_00eb_c708_bccc, 0xd13f_8016_b2dc_1d06, 0x1967_6bff_394a_3896,
+                0xb1af_fe18_85bb_871c, 0x7b52_273a_4828_a3e2, 0x980f_aecd_4e2d_0ae2,
+                0x92e2_15a0_2762_e932,
             ],
         ],
     ]
