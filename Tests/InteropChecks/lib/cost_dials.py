@@ -15,8 +15,9 @@ from email.utils import formatdate
 from pathlib import Path
 from urllib.parse import parse_qs, urljoin, urlsplit
 
-from cluster import new_webhook_secret, substitute
 from cost_nodes import TIMEOUT_SECONDS, CountedCluster, counted_cluster, expect, read_message
+
+from cluster import new_webhook_secret, substitute
 
 ROUNDS_PER_BATCH = 3
 WARM_UP_ROUNDS = 60
