@@ -1,3 +1,4 @@
+internal import Raft
 package import Replica
 
 /// The steps of one loop iteration after its input is read, in the order that the server and the simulator share.
@@ -18,6 +19,6 @@ package enum TurnStep: Sendable {
     ]
 
     package static func order(for replica: borrowing ReplicaNode) -> [TurnStep] {
-        replica.hasUnappliedEntries ? applying : usual
+        replica.appliedIndex < replica.raft.commitIndex ? applying : usual
     }
 }

@@ -7,8 +7,6 @@ extension ReplicaNode {
     /// Entries applied in one turn, at most, so that a backlog does not hold the loop.
     static var maxAppliedPerTurn: Int { 2048 }
 
-    package var hasUnappliedEntries: Bool { appliedIndex < raft.commitIndex }
-
     /// Starts collecting the attempts that entries decide, for `takeDecisions`.
     package mutating func watchDecisions() {
         if machine.newlyDecided == nil { machine.newlyDecided = [] }
