@@ -106,6 +106,28 @@ extension ClusterTests {
             }
         }
 
+        @Test(
+            "a removal whose request timed out succeeds only if the leader has committed it",
+            arguments: [("[2]", 1, 0), ("[]", 1, 3), ("[3]", 1, 3), ("[2]", 3, 3)]
+        )
+        func lateRemoval(removed: String, leader: Int, status: Int32) throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let node = try FakeChecker()
+                let file = try cluster.jobFile([1: node.nodeOrigin])
+                let row = #"{"node":1,"region":"r","peer":"127.0.0.1:1","http":"127.0.0.1:2"}"#
+                func list(removed: String, leader: Int) -> String {
+                    #"{"index":5,"leader":\#(leader),"members":[\#(row)],"removed":\#(removed)}"#
+                }
+                let words = ["member", "remove", "2", "--timeout", "2", "--cluster", file]
+                let removal = try cluster.startJob(words)
+                try node.next().answer(200, list(removed: "[]", leader: 1))
+                let unanswered = try node.next()
+                try node.next().answer(200, list(removed: removed, leader: leader))
+                #expect(try removal.exitStatus() == status, "\(removal.errors)")
+                withExtendedLifetime(unanswered) {}
+            }
+        }
+
         @Test("--can-stop says that the cluster file lacks a member, whether that leads or follows")
         func outdatedFile() throws {
             try withCluster { cluster in

@@ -108,11 +108,14 @@ final class MemberClient {
         var failure = CommandFailure(.no, "the cluster has no leader; see verdict status")
         while true {
             let list = try list()
+            let isRemovalAtLeader = endpoint.method == .delete && list.leader != nil
             // A node that is being removed may drain for longer than the timeout.
-            if endpoint.method == .delete, list.leader != nil, list.changing == node {
-                deadline = .now + timeout
+            if isRemovalAtLeader, list.changing == node { deadline = .now + timeout }
+            guard ContinuousClock.now < deadline else {
+                // The drain can end just as the request times out: `verdict init` makes both 12 s.
+                guard isRemovalAtLeader, list.removed.contains(node) else { throw failure }
+                return .success(list)
             }
-            guard ContinuousClock.now < deadline else { throw failure }
             if let leader = nodes.first(where: { $0.node == list.leader }) {
                 do throws(CommandFailure) {
                     let reply = try ClusterClient(file: file, nodes: [leader], timeout: timeout)
