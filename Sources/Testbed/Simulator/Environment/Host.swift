@@ -111,6 +111,8 @@ final class Host {
     var clockOffset: Int64
     var clockDrift: Int64 = 0
     var clockSetAt: UInt64 = 0
+    /// Milliseconds by which both clocks will leap just before a follower's next reply.
+    var pendingLeap: Int64?
 
     /// Its directory was replaced or its disk damaged, ever.
     var hasLost = false
@@ -204,6 +206,7 @@ final class Host {
         clockOffset = 0
         clockDrift = 0
         clockSetAt = now
+        pendingLeap = nil
     }
 }
 

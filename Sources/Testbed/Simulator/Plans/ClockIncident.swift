@@ -5,8 +5,8 @@ struct ClockIncident: Sendable {
     enum Kind {
         /// Both of the leader's clocks run at another rate, while a follower may be down.
         case slew(partsPerMillion: Int64, losesFollower: Bool)
-        /// Both of the leader's clocks leap.
-        case leap(Int64)
+        /// Both of the leader's clocks leap. It usually steps down then, unless a follower's reply comes first.
+        case leap(Int64, waitsForReply: Bool)
         /// So many wall clocks are wrong; all nodes may start with that date.
         case step(Int64, nodes: Int, restarts: Bool)
     }
@@ -48,7 +48,10 @@ struct ClockIncident: Sendable {
                 kinds += [
                     .slew(partsPerMillion: 83_333, losesFollower: true),
                     .slew(partsPerMillion: random.pick([83_333, -83_333]), losesFollower: false),
-                    .leap(random.pick([800, 3000, 500 * day])),
+                    .leap(
+                        random.pick([800, 3000, 500 * day]),
+                        waitsForReply: incidents.count.isMultiple(of: 2)
+                    ),
                 ]
             }
             let ends = min(end, at + random.pick([3, 20, 45]) * WorldPlan.second)

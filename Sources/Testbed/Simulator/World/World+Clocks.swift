@@ -21,9 +21,8 @@ extension World {
             leader.setClock(at: now, drift: rate)
             leader.process?.clock.change(rate: rate, at: now)
             if losesFollower { kill((leader.number + 1) % hosts.count) }
-        case .leap(let error):
-            leader.setClock(at: now, jump: error)
-            leader.process?.clock.change(leap: UInt64(error) * WorldPlan.millisecond, at: now)
+        case .leap(let error, waitsForReply: true): leader.pendingLeap = error
+        case .leap(let error, waitsForReply: false): leap(leader, by: error)
         case .step(let error, let count, let restarts):
             for host in hosts.prefix(count) { host.setClock(at: now, jump: error) }
             for host in hosts where restarts {
@@ -32,6 +31,22 @@ extension World {
             }
         }
         lookAtClocks()
+    }
+
+    func leapIfPending(_ host: Host, before message: PeerMessage) {
+        guard let error = host.pendingLeap, case .raft(let message) = message,
+            case .appendEntriesReply = message.body
+        else { return }
+        trace.note(now, "FAULT: the clocks of n\(host.number + 1) leap")
+        host.pendingLeap = nil
+        lookAtClocks()
+        leap(host, by: error)
+        lookAtClocks()
+    }
+
+    private func leap(_ host: Host, by error: Int64) {
+        host.setClock(at: now, jump: error)
+        host.process?.clock.change(leap: UInt64(error) * WorldPlan.millisecond, at: now)
     }
 
     func endClockIncident() {

@@ -146,6 +146,7 @@ extension World {
     }
 
     private func deliver(_ message: PeerMessage, _ from: Int, _ to: Int, _ process: Process) {
+        leapIfPending(hosts[to], before: message)
         trace.note(now, "n\(from + 1) → n\(to + 1)  \(describe(message))")
         let timer =
             process.replica.raft.role == .leader || !process.replica.raft.mayCampaign
