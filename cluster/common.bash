@@ -41,7 +41,7 @@ read_options() {
     node=
     while [ $# -gt 0 ]; do
         case "$1" in
-            --help | -h) help && exit 0 ;;
+            --help | -h) help; exit ;;
             --data) directory=$(value "$@"); shift 2 ;;
             -*) usage_error "unknown option $1" ;;
             "") usage_error "the node number is empty" ;;

@@ -54,6 +54,22 @@ struct ScriptTests {
         }
     }
 
+    @Test("a script that cannot print its help fails, and neither loops nor does its work")
+    func unprintableHelp() throws {
+        for script in try ScriptTests.scripts() {
+            let process = Process()
+            process.executableURL = URL(fileURLWithPath: "/usr/bin/timeout")
+            process.arguments = [
+                "60", Repository.root.appendingPathComponent(script).path, "--help",
+            ]
+            process.standardOutput = FileHandle(forWritingAtPath: "/dev/full")
+            process.standardError = FileHandle.nullDevice
+            try process.run()
+            process.waitUntilExit()
+            #expect(process.terminationStatus == 1, "\(script)")
+        }
+    }
+
     @Test("an option that a script does not have is a usage error: status 2, and nothing is done")
     func unknownOptions() throws {
         for script in try ScriptTests.scripts() {
