@@ -2051,7 +2051,9 @@ components:
               failing: { type: boolean, description: Its circuit breaker is open; present only at the leader. }
               waiting_dials:
                 type: integer
-                description: Dials that wait for their turn, and have this carrier as their first; absent if none.
+                description: >-
+                  Dials that wait for their turn, and have this carrier as their first; absent if none, or while this
+                  node has not caught up.
               wait_seconds:
                 type: integer
                 description: >-

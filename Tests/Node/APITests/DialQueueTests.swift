@@ -1,5 +1,6 @@
 @testable import TestSupport
 import API
+import Findings
 import HTTP
 import Raft
 import Replica
@@ -168,6 +169,29 @@ struct DialQueueTests {
             #expect((20...30).contains(backlog?.dials ?? 0) && backlog?.seconds == backlog?.dials)
             cluster.replicas.run(for: .seconds(5))
             #expect(try cluster.redial("va_1", key: "a").status == 201)
+        }
+    }
+
+    @Test("a node that has fallen behind does not report a queue that has since drained")
+    func staleQueue() throws {
+        try withCluster(starts: false) { cluster in
+            func reportsQueue(_ node: Int) throws -> Bool {
+                try cluster.findings(at: node).contains { $0.code == "dials_waiting" }
+            }
+            try cluster.configure([cluster.carrier(201)], rate: 1)
+            try cluster.startAll()
+            let leader = try cluster.leader()
+            let follower = leader % 3 + 1
+            for place in 10..<30 { _ = try cluster.dial("va_\(place)", "+120255501\(place)") }
+            cluster.replicas.run(for: .seconds(2))
+            #expect(try reportsQueue(follower))
+
+            cluster.replicas.cutOff(follower - 1)
+            cluster.replicas.run(for: .seconds(10))
+            #expect(try reportsQueue(leader))
+            cluster.replicas.run(for: .seconds(15))
+            #expect(try !reportsQueue(leader))
+            #expect(try !reportsQueue(follower))
         }
     }
 

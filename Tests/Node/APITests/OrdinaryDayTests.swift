@@ -2,7 +2,7 @@ import FoundationEssentials
 import Testing
 
 /// Seeds that have found a bug.
-private let pinnedSeeds: [UInt64] = [21]
+private let pinnedSeeds: [UInt64] = [21, 13_500_764]
 
 /// `DAY_SEED` and `DAY_RUNS` select other seeds.
 private func seeds() -> [UInt64] {

@@ -17,17 +17,18 @@ package struct CarrierStatus {
     /// Why the newest of `failingDials` failed.
     package let lastFailure: String?
 
+    /// `logTime` is `nil` while this node has not caught up, since its queue may have drained long ago.
     package init(
         _ settings: CarrierSettings,
         openBreakers: Set<String>?,
         _ machine: borrowing StateMachine,
         at time: WallTime,
-        logTime: LogTime
+        logTime: LogTime?
     ) {
         self.settings = settings
         hasOpenBreaker = openBreakers?.contains(settings.name)
-        let queued = machine.dialQueue.backlog(of: settings.name, at: logTime)
-        backlog = (Int(queued.dials), Int(queued.seconds))
+        let queue = machine.dialQueue
+        backlog = logTime.map { queue.backlog(of: settings.name, at: $0) } ?? (0, 0)
         let lead = machine.calendar.lead
         let results = machine.dialLedger.results.filter {
             $0.carrier == settings.name && $0.detail != Dial.unsentDetail

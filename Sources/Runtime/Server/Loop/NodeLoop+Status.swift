@@ -33,8 +33,6 @@ extension NodeLoop {
         }
     }
 
-    var logTime: LogTime { frontEnd.clocks.logTime(of: replica) }
-
     func carriersBody() -> [UInt8] {
         DialBody.carriers(CarrierStatus.all(of: node, replica), replica.machine) { json in
             json.key("public")

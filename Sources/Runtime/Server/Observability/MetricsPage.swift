@@ -38,7 +38,7 @@ struct MetricsPage {
         writePeers(node.replica)
         let senders = node.node
         writeWebhooks(senders.webhooks.endpoints, node.replica, at: node.frontEnd.clocks)
-        writeDials(senders.dialer, node.replica, at: node.logTime)
+        writeDials(of: senders, node.replica)
         writeChecks(senders.checkers)
         writeCredentials()
         writeProcess(.measure())
@@ -363,11 +363,8 @@ struct MetricsPage {
         }
     }
 
-    private mutating func writeDials(
-        _ dialer: Dialer,
-        _ replica: borrowing ReplicaNode,
-        at time: LogTime
-    ) {
+    private mutating func writeDials(of node: Node, _ replica: borrowing ReplicaNode) {
+        let dialer = node.dialer
         text.begin(
             "verdict_dials_total",
             .counter,
@@ -396,12 +393,11 @@ struct MetricsPage {
             "Dials in the whole cluster that wait for their turn or for a carrier's response.",
             replica.machine.pendingDialCount
         )
-        let queue = replica.machine.dialQueue
         text.gauge(
             "verdict_dial_wait_seconds",
             "The longest wait of the dials in the carrier's queue; take the maximum over the nodes.",
             by: "carrier",
-            dialer.carriers.map { ($0.name, queue.backlog(of: $0.name, at: time).seconds) }
+            CarrierStatus.all(of: node, replica).map { ($0.settings.name, $0.backlog.seconds) }
         )
     }
 
