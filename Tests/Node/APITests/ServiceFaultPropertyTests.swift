@@ -4,7 +4,7 @@ import Raft
 import Testing
 
 /// Seeds that have found a bug.
-private let pinnedSeeds: [UInt64] = [12_300_122]
+private let pinnedSeeds: [UInt64] = [12_300_122, 13_500_564]
 
 /// `FAULT_SEED` and `FAULT_RUNS` select other seeds.
 private func seeds() -> [UInt64] {
@@ -197,7 +197,11 @@ struct ServiceFaultPropertyTests {
         let (quick, dropped) = draw.kind == .checker ? (2, 4) : (7, 12)
         // A 503 may be a rate limit, so its probes are slower.
         let slower = draw.failure == .status(503) && draw.kind != .carrier ? 3 : 0
-        let bound = draw.failure == .hanging ? hanging : draw.hangs ? dropped : quick + slower
+        // A call moves after three responses in a row: to the check, to the last probe, and to a peer's probe.
+        let responses = draw.kind == .checker && draw.failure.arrives ? 3 : 0
+        let responseSeconds = Int((Double(responses * draw.responseMilliseconds) / 1000).rounded())
+        let afterError = quick + slower + responseSeconds
+        let bound = draw.failure == .hanging ? hanging : draw.hangs ? dropped : afterError
         let first = try traffic.play(perSecond: draw.perSecond, seconds: bound)
         #expect(
             draw.kind == .checker || traffic.cluster.replicas.leader != leader - 1,
