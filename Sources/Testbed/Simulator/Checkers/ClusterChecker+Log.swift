@@ -72,7 +72,9 @@ extension ClusterChecker {
         guard let earlier, earlier > applied else { return }
         // What an intake holds is proposed by each process of its node, and by a request that nobody waited for
         // to its end besides; within one process it is one request like any other.
-        if let request = command?.request, let copies = intakeCopies[request], copies < 8 {
+        if let request = command?.request, let copies = intakeCopies[request],
+            copies < maxIntakeCopies(after: earlier)
+        {
             intakeCopies[request] = copies + 1
             return
         }
@@ -81,6 +83,20 @@ extension ClusterChecker {
             "n\(node + 1) appends \(id), of which entry \(earlier) is a copy not applied yet",
             at: now
         )
+    }
+
+    /// How often a leader may append an intake's callback while an earlier copy is not applied.
+    ///
+    /// A process that sees its callback refused as unknown proposes it again while a hash suggests that the attempt
+    /// exists. It does not wait until a slow leader has applied the refusal too.
+    private func maxIntakeCopies(after earlier: LogIndex) -> Int {
+        let processes = 8
+        let retriesAfterRefusal = 8
+        let position = Int(earlier.number) - 1
+        let wasRefused =
+            position < committed.count
+            && committed[position].expectation == .refused(.unknownAttempt)
+        return wasRefused ? processes * (1 + retriesAfterRefusal) : processes
     }
 
     /// What the members' clocks show now, right or wrong.
