@@ -47,7 +47,11 @@ for n in 1 2 3; do
 done
 administer '5. Start the balancers'
 for n in 1 2 3; do
+    # A balancer that has found its own node not ready yet would pass the next requests to another region.
+    eventually curl -sf --cacert admin/home/prod/ca.pem "https://10.0.$n.1:8443/readyz"
     send $n prod/haproxy.cfg verdict.example.pem
+    # The hosts share one network, so a balancer at every address would take the other hosts' requests too.
+    sed -i "s/bind :443 /bind 10.0.$n.1:443 /" $n/home/haproxy.cfg
     on_node $n '5. Start the balancers' 2
     same "$(grep 'weight 256 check' /etc/haproxy/haproxy.cfg | awk '{ print $2 }')" node$n
 done

@@ -110,11 +110,6 @@ class Carrier(Handler):
         threading.Thread(target=answer, args=(call, dial), daemon=True).start()
 
 
-class SharedPortServer(ThreadingHTTPServer):
-    # HAProxy listens at the same port of every address.
-    allow_reuse_port = True
-
-
 def serve(certificate: str, secret: str) -> None:
     class Receiver(Handler):
         def do_POST(self) -> None:
@@ -125,7 +120,7 @@ def serve(certificate: str, secret: str) -> None:
 
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(certificate)
-    receiver, carrier = SharedPortServer(RECEIVER, Receiver), ThreadingHTTPServer(CARRIER, Carrier)
+    receiver, carrier = ThreadingHTTPServer(RECEIVER, Receiver), ThreadingHTTPServer(CARRIER, Carrier)
     receiver.socket = tls.wrap_socket(receiver.socket, server_side=True)
     threading.Thread(target=receiver.serve_forever, daemon=True).start()
     print("listening", flush=True)
