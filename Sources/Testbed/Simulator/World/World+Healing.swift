@@ -70,6 +70,7 @@ extension World {
             queue.schedule(.inspect, at: now + 20 * WorldPlan.second)
             return
         }
+        writeIfLeaderMissedLastChange()
         if let ailment = findAilment() {
             self.ailment = ailment
         } else {
@@ -94,6 +95,26 @@ extension World {
             return
         }
         queue.schedule(.inspect, at: now + WorldPlan.second / 10)
+    }
+
+    /// A leader that has skipped the last change sees nothing to compare, so it is the next write that must expose it.
+    private func writeIfLeaderMissedLastChange() {
+        for host in hosts where host.isCorrupt {
+            guard let process = host.process, process.replica.raft.role == .leader,
+                !process.replica.machine.digest.isCheckDue,
+                let unknown = AttemptID("unknown"),
+                let key = CallbackKey(provider: Callback.ownProvider, chosen: "cancel")
+            else { continue }
+            // Every level has this command, and it touches no attempt.
+            let cancel = Callback(
+                key,
+                .cancel,
+                of: unknown,
+                from: Callback.ownProvider,
+                origin(at: host)
+            )
+            operate(.callback(cancel), at: host)
+        }
     }
 
     /// What became of each node, a line for each.
