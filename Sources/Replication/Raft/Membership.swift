@@ -56,6 +56,13 @@ package struct Membership: Hashable, Sendable {
         guard let member else { return Membership(others, removed: removed + [node], index: index) }
         return Membership(others + [member], removed: removed, index: index)
     }
+
+    /// The founding list with this node as a voter, although it was started as a learner; any later membership as it is.
+    package func promoting(founder node: NodeID) -> Membership {
+        guard index == .zero, var founder = self[node] else { return self }
+        founder.isVoter = true
+        return replacing(node, with: founder, at: .zero)
+    }
 }
 
 /// The payload of a configuration entry; docs/internals/formats.md has its bytes.

@@ -63,6 +63,17 @@ extension RaftNode {
         finish(at: now, into: &actions)
     }
 
+    /// Call it once the cluster has confirmed this node as a member.
+    ///
+    /// Every member of the founding list votes, and no log entry says so to a founder that was started as a learner.
+    package mutating func confirmMembership(at now: Instant, into actions: inout [Action]) {
+        guard committedMembership.index == .zero, !committedMembership.isVoter(id) else { return }
+        committedMembership = committedMembership.promoting(founder: id)
+        membership = membership.promoting(founder: id)
+        membershipChanged(at: now)
+        finish(at: now, into: &actions)
+    }
+
     /// Follows an entry that was appended to the log.
     mutating func noteAppended(_ entry: Entry, at now: Instant) {
         guard entry.index > committedMembership.index, let new = entry.membership else { return }

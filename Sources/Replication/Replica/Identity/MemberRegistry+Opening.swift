@@ -21,10 +21,7 @@ extension MemberRegistry {
         guard identity.membership == nil, identity.isFormed || identity.restoredThrough != nil
         else { return identity.membership }
         // A founder votes, even if it is started as a node that joins.
-        let (node, listed) = (configuration.raft.node, configuration.raft.membership)
-        var own = listed[node]
-        own?.isVoter = true
-        return listed.replacing(node, with: own, at: .zero)
+        return configuration.raft.membership.promoting(founder: configuration.raft.node)
     }
 
     /// Opens the directory's identity for this process, with what there is to say of it.

@@ -241,6 +241,7 @@ extension ReplicaNode {
             raft.memberReplaced(node, at: now, into: &actions)
             output.disconnects.append(node)
         }
+        if registry?.identity.isFormed == true { raft.confirmMembership(at: now, into: &actions) }
         settleParticipation(at: now)
         if registry?.isExclusionNews == true, let exclusion = registry?.exclusion {
             registry?.exclusionIsTold()

@@ -126,6 +126,8 @@ final class Host {
     /// Its directory was emptied or is an older copy, and it does not count again yet.
     var isOut = false
     var standing = Standing.member
+    /// Its operator starts it with `--join`, even if it is a founder.
+    var joins = false
     /// Its identity was looked at since.
     var wasMet = true
     /// The process that ran last on the directory before this one.

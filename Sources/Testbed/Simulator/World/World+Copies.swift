@@ -97,6 +97,7 @@ extension World {
     func configurationOnCopy(of host: Host) -> ReplicaConfiguration {
         host.run += 1
         host.release = .current
+        host.joins = false
         return configuration(of: host)
     }
 

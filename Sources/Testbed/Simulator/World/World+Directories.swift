@@ -45,6 +45,8 @@ extension World {
             host.meet(file.identity.directory)
         }
         host.disk.place = place
+        var start = SeededRandom(seed: options.seed, stream: "join", host.number << 32 | host.run)
+        host.joins = start.chance(percent: 50)
         host.isOut = true
         host.isDirectorySound = true
         host.hasLost = true
@@ -155,6 +157,7 @@ extension World {
         trace.note(now, "n\(host.number + 1): \(notice)")
         switch notice {
         case .repaired, .formed:
+            checkFounderVotes(host)
             guard host.isOut else { return }
             host.isOut = false
             calmSince = now
@@ -183,6 +186,14 @@ extension World {
             )
         case .excluded, .repairing, .damaged, .membership, .stopForRemoval: break
         }
+    }
+
+    /// Until the members change, every member is a founder, and the others count on its vote.
+    private func checkFounderVotes(_ host: Host) {
+        guard let membership = host.process?.replica.raft.membership, membership.index == .zero,
+            !membership.isVoter(host.id)
+        else { return }
+        checker.fail("a founder votes", "n\(host.number + 1) takes part as a learner", at: now)
     }
 
     /// A directory that is met for the first time, and yet is known where it lies.

@@ -52,7 +52,8 @@ extension World {
 
     func foundingMembership(of host: Host) -> Membership {
         let founders = hosts.prefix(plan.members?.founders ?? hosts.count).map(\.id)
-        return Membership(voters: founders, learners: founders.contains(host.id) ? [] : [host.id])
+        guard host.joins || !founders.contains(host.id) else { return Membership(voters: founders) }
+        return Membership(voters: founders.filter { $0 != host.id }, learners: [host.id])
     }
 
     /// Where a request for a host goes: load balancers know the members.

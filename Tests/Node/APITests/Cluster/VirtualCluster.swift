@@ -14,6 +14,7 @@ final class VirtualCluster: TestCluster {
     private final class Started {
         var nodes: [NodeID: NodeConfiguration] = [:]
         var founders = Int.max
+        var joining: Set<NodeID> = []
         var usesDataFiles = false
         var level = Release.current.level
     }
@@ -39,6 +40,7 @@ final class VirtualCluster: TestCluster {
             guard let node = started.nodes[replica.raft.node] else { return }
             let isFounder = { (peer: NodeConfiguration.Peer) in
                 peer.node.number <= started.founders
+                    && (peer.node != node.node || !started.joining.contains(node.node))
             }
             replica.raft.membership = Membership(
                 node.peers.filter { isFounder($0) || $0.node == node.node }
@@ -77,6 +79,13 @@ final class VirtualCluster: TestCluster {
     var founders: Int {
         get { started.founders }
         set { started.founders = newValue }
+    }
+
+    /// Starts a founder as with `--join`.
+    func join(_ node: Int) throws {
+        started.joining = [NodeID(UInt32(node))]
+        defer { started.joining = [] }
+        try start(node)
     }
 
     /// Nodes that start from now on soon move decided attempts from memory to small data files.
