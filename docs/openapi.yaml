@@ -1060,6 +1060,36 @@ paths:
         "405": { $ref: "#/components/responses/WrongMethod" }
         "409": { $ref: "#/components/responses/UpgradeRefused" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/cluster/bootstrap:
+    post:
+      operationId: bootstrap
+      summary: Found a new cluster whose nodes have the setting bootstrap
+      description: >-
+        The node acts at once or not at all. It responds 503 unless every founder responds and has an empty log.
+      security: [{ bearer: [operate] }]
+      responses:
+        "200":
+          description: This node has founded the cluster, which is ready once it has elected a leader.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [node]
+                properties:
+                  node: { type: integer }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409":
+          description: The problem not-waiting; the cluster is founded already, and nothing was changed.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/Problem" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /v1/cluster/clock:
     post:
       operationId: confirmClock

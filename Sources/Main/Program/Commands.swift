@@ -30,7 +30,8 @@ package enum Commands {
             "Deploy",
             [
                 InitCommand.command, CheckConfigCommand.command, ServeCommand.command,
-                ReloadCommand.command, CarrierTestCommand.command, AGICommand.command,
+                BootstrapCommand.command, ReloadCommand.command, CarrierTestCommand.command,
+                AGICommand.command,
                 CompletionCommand.command,
             ] + CertificateCommands.all
         ),

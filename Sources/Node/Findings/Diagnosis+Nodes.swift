@@ -34,6 +34,11 @@ extension Diagnosis {
     /// What a node tells its peers.
     package static func findings(of local: LocalFacts) -> [Finding] {
         var found = NodeFindings(node: local.node)
+        if let (text, remedy, command) = local.bootstrapWait {
+            found.all.append(
+                Finding(.notFounded, .critical, text, remedy: remedy, command: command)
+            )
+        }
         for warning in local.runningOut {
             let (text, remedy) = split(warning)
             found.add(.runningOut, .warning, ": \(text)", remedy: remedy)

@@ -5,6 +5,10 @@ package enum Diagnosis {
     /// A night without running is not worth a note.
     package static let notableDelaySeconds: UInt64 = 86_400
     private static let levelOfClockConfirmation = 6
+    /// Their remedies would mislead while no cluster is founded.
+    private static let effectsOfBootstrapWait = [
+        FindingCode.noLeader, .noMajority, .upgradeUnfinished, .nodeUnhealthy, .opensRefused,
+    ].map(\.rawValue)
 
     /// Worst first, and symptoms before their possible causes.
     package static func findings(of cluster: ClusterFacts) -> [Finding] {
@@ -13,13 +17,30 @@ package enum Diagnosis {
         if let own, !own.isVoter, own.condition == "forming" {
             return condition(of: own) + own.report.findings
         }
-        let all = [
-            quorum(of: cluster), symptoms(of: cluster), reported(in: cluster),
-            cluster.nodes.flatMap { findings(of: $0, in: cluster) }, links(of: cluster),
-            egress(of: cluster), time(of: cluster), changes(of: cluster),
-        ].joined()
+        var all = Array(
+            [
+                quorum(of: cluster), symptoms(of: cluster), reported(in: cluster),
+                cluster.nodes.flatMap { findings(of: $0, in: cluster) }, links(of: cluster),
+                egress(of: cluster), time(of: cluster), changes(of: cluster),
+            ].joined()
+        )
+        all.removeAll { $0.code == FindingCode.notFounded.rawValue }
+        if let wait = bootstrapWait(in: cluster) {
+            all = [wait] + all.filter { !effectsOfBootstrapWait.contains($0.code) }
+        }
         return Finding.Severity.allCases.flatMap { severity in
             all.filter { $0.severity == severity }
+        }
+    }
+
+    /// A waiting node's own finding, unless a node that responds belongs to a cluster.
+    private static func bootstrapWait(in cluster: ClusterFacts) -> Finding? {
+        let conditions = cluster.nodes.filter(\.isReachable).compactMap(\.condition)
+        guard conditions.allSatisfy({ $0 == "forming" }) else { return nil }
+        // The observer's own report is the newest.
+        let own = cluster.nodes.filter { $0.number == cluster.observer }
+        return (own + cluster.nodes).flatMap(\.report.findings).first {
+            $0.code == FindingCode.notFounded.rawValue
         }
     }
 

@@ -78,7 +78,7 @@ package struct Finding: Codable, Hashable, Sendable {
         switch FindingCode(rawValue: code) {
         case .nobodyVerifies, .outcomesDisputed, .opensRefused, .checkerFailing,
             .outcomesUndelivered, .webhookPaused, .webhookDeadLetters, .checkerUnreachable,
-            .reloadNeeded, .restartNeeded, .mayMoveOn, nil:
+            .reloadNeeded, .restartNeeded, .mayMoveOn, .notFounded, nil:
             true
         default: false
         }
@@ -103,6 +103,7 @@ package enum FindingCode: String, CaseIterable, Sendable {
     case checkerUnreachable = "checker_unreachable"
 
     case noResponse = "no_response"
+    case notFounded = "not_founded"
     case noMajority = "no_majority"
     case noLeader = "no_leader"
     case tooFewVoters = "too_few_voters"

@@ -19,6 +19,8 @@ package struct LocalFacts: Sendable {
     )
 
     package let node: Int
+    /// Set while its log is empty, and it founds no cluster by itself.
+    package var bootstrapWait: (text: String, remedy: String, command: String?)?
     /// Each as "FACT; REMEDY".
     package var runningOut: [String] = []
     package var refusedReload: String?

@@ -58,6 +58,7 @@ package final class Node {
     private let host: Host
     private let keys: AttemptKeys
     private var administration: Administration
+    private var bootstrapLog: BootstrapLog
     private var disputes: DisputeReporter
     private var members: MembershipWatch
     private var stop: StopSequence
@@ -100,6 +101,7 @@ package final class Node {
         checkers = Checkers(configuration.checkers, budget, host: senders)
         disputes = DisputeReporter(host.log, lastEntryAtStart: replica.raft.lastEntry)
         reporter = NodeReporter(configuration, secrets, since: replica.machine.time)
+        bootstrapLog = BootstrapLog(host.log)
         members = MembershipWatch(configuration, host.log)
         stop = StopSequence(configuration.timers, host.log)
         replica.useEvidenceKeys(secrets.evidence.keys(for: configuration))
@@ -124,6 +126,7 @@ package final class Node {
         checkers.use(applied.checkers, budget)
         webhooks.use(applied, budget, at: now)
         replica.share(webhooks: webhooks.announcements)
+        replica.setBootstrap(isManual: applied.isBootstrapManual)
         administration.reload(applied)
         reporter.use(applied, fresh)
         frontEnd.reload(applied, fresh)
@@ -176,6 +179,7 @@ package final class Node {
         frontEnd.needsTurn = false
         if isSweep {
             updateLeaderPreference(&replica)
+            bootstrapLog.observe(BootstrapWait(of: replica))
             if !webhooks.endpoints.isEmpty { replica.share(webhooks: webhooks.announcements) }
         }
         steps.removeAll(keepingCapacity: true)

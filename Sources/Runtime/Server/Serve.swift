@@ -319,6 +319,7 @@ private func replicaConfiguration(
         digestKeyMark: secrets.digestKeyMark
     )
     replica.identity?.mayMove = configuration.dataMayMove
+    replica.identity?.isBootstrapManual = configuration.isBootstrapManual
     return replica
 }
 

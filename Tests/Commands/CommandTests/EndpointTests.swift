@@ -54,6 +54,7 @@ struct EndpointTests {
         expect(.rebuild(2), .rebuild)
         expect(.confirmClock(now: "2026-01-01T00:00:00Z"), .confirmClock)
         expect(.finishUpgrade(), .finishUpgrade)
+        expect(.bootstrap(), .bootstrap)
         expect(.members, .members)
         expect(.add(.init(node: 4, region: "us", peer: "a:1", http: "a:2")), .addMember)
         expect(.promote(4), .promoteMember)

@@ -35,7 +35,8 @@ struct FlowAccessTests {
         case .showAttempt, .timeline, .evidence, .dial, .showSubject, .webhooks: .refused()
         case .unlockSubject, .eraseSubject, .eraseAttempt, .replayWebhook, .pauseWebhook,
             .resumeWebhook,
-            .discardDeadLetters, .handOver, .readmit, .rebuild, .finishUpgrade, .addMember,
+            .discardDeadLetters, .handOver, .readmit, .rebuild, .finishUpgrade, .bootstrap,
+            .addMember,
             .promoteMember,
             .moveMember, .removeMember, .beginBackup, .showBackup, .endBackup, .backupFile,
             .backupLog,

@@ -55,6 +55,10 @@ package enum InitCommand {
                 value: "URL",
                 help: "where to post outcomes, with a new secret"
             ),
+            .init(
+                name: "--manual-bootstrap",
+                help: "nodes on empty disks wait for verdict bootstrap; use it in production"
+            ),
         ]
     ) { arguments throws(CommandFailure) in
         let directory = try arguments.directory()
@@ -82,6 +86,7 @@ private struct DeploymentPlan {
     private let targets: [String]
     private let decimalMark: String?
     private let webhook: String?
+    private let isBootstrapManual: Bool
     private let origins: PublicOrigins
     private let nodes: [Node]
 
@@ -106,6 +111,7 @@ private struct DeploymentPlan {
         if let problem = webhook.flatMap(WebhookSettings.problem(withURL:)) {
             throw arguments.failure("--webhook \(problem)")
         }
+        isBootstrapManual = arguments.has("--manual-bootstrap")
         var nodes: [Node] = []
         let given = arguments.all("--node").map { ("--node", $0) }
         let tieBreaker = arguments.all("--tie-breaker").map { ("--tie-breaker", $0) }
@@ -216,6 +222,7 @@ private struct DeploymentPlan {
                 ?? "public: \"\(node.origin)\", // what platforms call and sign; behind a balancer, replace it here and in peers"
         // A single node has only its log to repair its state from.
         let log = nodes.count > 1 ? "\n  state: { log_days: 7 }," : ""
+        let bootstrap = isBootstrapManual ? "\n  bootstrap: \"manual\"," : ""
         let webhooks = webhookLines(of: node, "url: \((webhook ?? "").debugDescription)")
         let amounts = SamplePrompts.amountSettings(mark: decimalMark).joined(separator: "\n      ")
         return """
@@ -225,7 +232,7 @@ private struct DeploymentPlan {
               node: \(node.number),
               region: "\(node.region)",
               data: "data",
-              secrets: "secrets.json5",
+              secrets: "secrets.json5",\(bootstrap)
 
               http: \(listening(node.http))
               \(role)
@@ -276,6 +283,13 @@ private struct DeploymentPlan {
         let rows = nodes.map {
             ["\($0.number)", $0.region, $0.origin, "\(directory)/node-\($0.number)"]
         }
+        let start =
+            isBootstrapManual
+            ? "Start all nodes:"
+            : "Start all nodes; the cluster forms once every node has connected:"
+        let check =
+            isBootstrapManual
+            ? "Found the cluster, only this once: verdict bootstrap" : "verdict status"
         var text = """
             Created the cluster \(name).
 
@@ -283,10 +297,10 @@ private struct DeploymentPlan {
             Next steps:
               1. To take calls, add your platform's secret to secrets.json5 of every node; see "Go live" in the manual.
               2. Copy each node's directory to its host. Open port \(nodes[0].peer.port) between the hosts.
-              3. Start all nodes; the cluster forms once every node has connected:
+              3. \(start)
                    verdict serve --config \(directory)/node-N/verdict.json5
                  With the package, copy the files to /etc/verdict and start the systemd unit instead.
-              4. verdict status --cluster \(directory)/cluster.json
+              4. \(check) --cluster \(directory)/cluster.json
               5. Keep \(directory) safe and off the nodes: ca.key admits nodes to the cluster.
                  The nodes' certificates last \(ClusterAuthority.nodeDays) days; renew them with verdict certificate issue.
 

@@ -197,6 +197,10 @@ extension Endpoint {
             .adding("Verdict-Keep-Newest", "\(keepsNewest)")
     }
 
+    package static func bootstrap() -> Self where Body == Void {
+        Self(.post, "/v1/cluster/bootstrap", as: .operate)
+    }
+
     package static func finishUpgrade() -> Self where Body == FinishedUpgrade {
         Self(.post, "/v1/cluster/upgrade", as: .operate)
     }

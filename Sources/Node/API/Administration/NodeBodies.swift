@@ -17,6 +17,11 @@ enum UpgradeBody {
     static func bytes(level: UInt8) -> [UInt8] { Array(#"{"level":\#(level)}"#.utf8) }
 }
 
+/// The response to a bootstrap, which names the node that has founded the cluster.
+enum BootstrapBody {
+    static func bytes(node: UInt32) -> [UInt8] { Array(#"{"node":\#(node)}"#.utf8) }
+}
+
 /// The body that answers a readmission: which directory stands for the node now.
 enum ReadmissionBody {
     static func bytes(node: UInt32, directory: String) -> [UInt8] {

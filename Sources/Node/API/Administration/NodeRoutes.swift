@@ -6,7 +6,7 @@ import Replica
 import Requests
 import Verification
 
-/// The routes that transfer leadership, readmit a disk, rebuild a node's state and finish an upgrade.
+/// The routes that found a cluster, transfer leadership, readmit a disk, rebuild a node's state and finish an upgrade.
 struct NodeRoutes {
     private enum Wait {
         /// This node is transferring its leadership.
@@ -55,6 +55,7 @@ struct NodeRoutes {
                 throw .upgradeRefused(by: blockers, level: replica.configuration.release.level)
             }
             waits.add(exchange, .upgrade)
+        case .bootstrap: return try bootstrap(&replica, at: now)
         default: fatalError("invariant broken: \(exchange.route.kind) is not about nodes")
         }
         return nil
@@ -172,6 +173,21 @@ struct NodeRoutes {
     }
 
     // MARK: Disks
+
+    private func bootstrap(_ replica: inout ReplicaNode, at now: Instant) throws(Problem)
+        -> Response
+    {
+        switch replica.bootstrap(at: now) {
+        case .founded: return .json(BootstrapBody.bytes(node: node.number))
+        case .alreadyFounded: throw .alreadyFounded
+        case .notWaiting:
+            throw .notAdmitted(
+                "this node does not wait for a bootstrap: it has a log, lacks the setting bootstrap, or was started with --join"
+            )
+        case .notReady(let wait) where wait.command == nil: throw .notAdmitted("\(wait)")
+        case .notReady: throw .notAdmitted("the founders are still meeting; repeat the request")
+        }
+    }
 
     /// Proposes to accept the data directory that this node has refused for a member.
     private mutating func readmit(

@@ -7,7 +7,7 @@ extension Problem {
     package init(_ reason: Unavailability, _ replica: borrowing ReplicaNode) {
         let leader = replica.raft.leader?.number
         let admission = Problem(admissionOf: replica)
-        let exclusion = replica.condition == .excluded ? admission : nil
+        let exclusion = replica.condition == .excluded || replica.awaitsBootstrap ? admission : nil
         self =
             switch reason {
             case .undecided where replica.canCommit:
@@ -44,7 +44,11 @@ extension Problem {
             )
         case .forming where !replica.raft.membership.isVoter(replica.configuration.raft.node):
             self = .notAdmitted("this node waits to be added; run verdict member add")
-        case .forming: self = .notAdmitted("the cluster has not formed yet; start all its nodes")
+        case .forming:
+            self = .notAdmitted(
+                BootstrapWait(of: replica)?.description
+                    ?? "the cluster has not formed yet; start all its nodes"
+            )
         case .healthy, .damaged, .repairing, .quarantined, .rebuilding: return nil
         }
     }

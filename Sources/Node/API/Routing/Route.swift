@@ -15,7 +15,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case beginBackup, showBackup, endBackup, backupFile, backupLog
     case livez, readyz, routez, metrics
     case console, consoleFile
-    case dial, carriers, eraseSubject, eraseAttempt, summary, confirmClock
+    case dial, carriers, eraseSubject, eraseAttempt, summary, confirmClock, bootstrap
 
     private var declaration: Row {
         switch self {
@@ -72,6 +72,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .rebuild: Row("rebuild", [.post], "/v1/cluster/rebuild", [.operate])
         case .confirmClock: Row("confirm_clock", [.post], "/v1/cluster/clock", [.operate])
         case .finishUpgrade: Row("finish_upgrade", [.post], "/v1/cluster/upgrade", [.operate])
+        case .bootstrap: Row("bootstrap", [.post], "/v1/cluster/bootstrap", [.operate])
         case .proofKeys: Row("proof_keys", [.get], "/.well-known/jwks.json", [])
         case .members: Row("members", [.get], "/v1/cluster/members", [.read])
         case .addMember: Row("add_member", [.post], "/v1/cluster/members", [.operate])
@@ -137,7 +138,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .beginBackup, .showBackup, .endBackup, .backupFile, .backupLog: .backups
         case .webhooks, .replayWebhook, .pauseWebhook, .resumeWebhook, .discardDeadLetters:
             .webhooks
-        case .handOver, .readmit, .rebuild, .finishUpgrade: .nodes
+        case .handOver, .readmit, .rebuild, .finishUpgrade, .bootstrap: .nodes
         case .members, .addMember, .promoteMember, .moveMember, .removeMember: .members
         case .cluster, .carriers, .livez, .readyz, .routez, .metrics, .console, .consoleFile:
             .server

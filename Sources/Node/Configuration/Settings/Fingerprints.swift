@@ -19,6 +19,7 @@ extension NodeConfiguration {
             "placement.move_leader": ["\(movesLeader)"],
             "digest.check_seconds": ["\(digestInterval?.components.seconds ?? 0)"],
         ]
+        if isBootstrapManual { values["bootstrap"] = ["manual"] }
         if let kept = state.retention {
             values["state.retention_days"] = ["\(kept.retentionSeconds)"]
             values["state.forget_after_days"] = kept.forgetAfterSeconds.map { ["\($0)"] }

@@ -16,6 +16,8 @@ extension NodeConfiguration {
         dataDirectory = file.resolve(fields.string("data", problem: pathProblem))
         secretsFile = file.resolve(fields.string("secrets", problem: pathProblem))
 
+        isBootstrapManual = fields.choice("bootstrap", ["manual": true], default: false)
+
         let placement = fields.object("placement")
         movesLeader = placement.flag("move_leader", default: true)
         leaderStableFor = .seconds(placement.integer("stable_seconds", 1...86_400, default: 10))

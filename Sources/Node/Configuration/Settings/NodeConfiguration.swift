@@ -123,6 +123,8 @@ package struct NodeConfiguration: Sendable {
     package var pemFiles: [String]
     /// All nodes of the cluster, this one included, sorted by number.
     package var peers: [Peer]
+    /// With an empty log, the node founds no cluster until `verdict bootstrap` asks for that.
+    package var isBootstrapManual: Bool
     /// Sorted by name; `default` is among them.
     package var flows: [FlowSettings]
     /// Whether the file has flows, but not `default`.
@@ -179,6 +181,7 @@ package struct NodeConfiguration: Sendable {
         applied.webhooks = newer.webhooks
         applied.prefersToLead = newer.prefersToLead
         applied.dataMayMove = newer.dataMayMove
+        applied.isBootstrapManual = newer.isBootstrapManual
         return applied
     }
 
@@ -190,7 +193,8 @@ package struct NodeConfiguration: Sendable {
     /// The top-level settings that differ in a newer version of the file and take effect only at a restart.
     package func settingsNeedingRestart(in newer: NodeConfiguration) -> [String] {
         let reloadable =
-            Self.callSections + ["peer_tls", "secrets"] + (scheme == newer.scheme ? ["tls"] : [])
+            Self.callSections + ["bootstrap", "peer_tls", "secrets"]
+            + (scheme == newer.scheme ? ["tls"] : [])
         return Set(settings.keys).union(newer.settings.keys).subtracting(reloadable)
             .filter { settings[$0] != newer.settings[$0] }.sorted()
     }

@@ -150,6 +150,7 @@ package final class NodeReporter {
         let clocks = node.frontEnd.clocks
         let now = clocks.now.milliseconds
         var facts = LocalFacts(node: Int(node.configuration.node.number))
+        facts.bootstrapWait = BootstrapWait(of: replica).map { ($0.text, $0.remedy, $0.command) }
         facts.runningOut = process.runningOut
         facts.refusedReload = process.refusedReload
         facts.settingsAwaitingRestart = process.settingsAwaitingRestart

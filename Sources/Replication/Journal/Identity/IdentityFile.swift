@@ -272,7 +272,8 @@ extension IdentityFile {
     /// `members` are sorted; `fresh` is a number that was just drawn, for a directory that has none of its own; `place`
     /// tells this directory from a copy of it, 0 if it is not known; `hasLog` says that a log was found in it, and
     /// `level` is the feature level of what was found. `membership`, if the cluster has changed its members, takes the
-    /// place of `members`; `isSoleVoter` then says that no other node votes or may be about to.
+    /// place of `members`; `isSoleVoter` then says that no other node votes or may be about to. Unless it `mayFound`, a
+    /// single node does not form its cluster here.
     ///
     /// - Returns: the file, how the directory came to be what it is, and what was damaged.
     /// - Throws: `JournalError` if it is another node's, another cluster's or one's with other members, or the disk fails.
@@ -288,7 +289,8 @@ extension IdentityFile {
         lastEntry: EntryID = .zero,
         level: UInt8 = 1,
         membership: Membership? = nil,
-        isSoleVoter: Bool? = nil
+        isSoleVoter: Bool? = nil,
+        mayFound: Bool = true
     ) throws(JournalError) -> (file: IdentityFile, origin: DirectoryOrigin, damage: String?) {
         let found = try load(from: &disk)
         var file: IdentityFile
@@ -324,7 +326,7 @@ extension IdentityFile {
         file.identity.level = max(level, found.file?.identity.level ?? 1)
         if let membership { file.identity.adopt(membership) } else { file.identity.expect(members) }
         // Alone, there is nobody who could know better; but a learner may have what this directory lacks.
-        let isVouchedFor = file.identity.isFormed || file.identity.members.count == 1
+        let isVouchedFor = file.identity.isFormed || mayFound && file.identity.members.count == 1
         if isSoleVoter ?? (members == [configuration.node]), isVouchedFor,
             !file.identity.isSecondCluster
         {

@@ -37,6 +37,7 @@ extension MemberRegistry {
         let membership = configuration.raft.membership
         let isChanged = membership.index > .zero && membership[configuration.raft.node] != nil
         let hasLog = log.lastIndex > .zero || log.hardState.currentTerm > .zero
+        let isLogEmpty = log.lastIndex == .zero
         let opened = try IdentityFile.open(
             on: &disk,
             configuration: configuration.journal,
@@ -49,7 +50,8 @@ extension MemberRegistry {
             lastEntry: EntryID(term: log.terms.last?.term ?? .zero, index: log.lastIndex),
             level: level.number,
             membership: isChanged ? membership : nil,
-            isSoleVoter: isSoleVoter
+            isSoleVoter: isSoleVoter,
+            mayFound: !(directory.isBootstrapManual && isLogEmpty)
         )
         let identity = opened.file.identity
         var notices: [Notice] = [
@@ -67,11 +69,13 @@ extension MemberRegistry {
             file: opened.file,
             origin: opened.origin,
             mayForm: membership.index == .zero && membership.isVoter(configuration.raft.node),
+            isLogEmpty: isLogEmpty,
             fresh: directory.fresh
         )
+        registry.isBootstrapManual = directory.isBootstrapManual
         if identity.isSecondCluster {
             registry.exclude(.secondCluster(identity.node))
-        } else if isSoleVoter, !identity.isFormed {
+        } else if isSoleVoter, !identity.isFormed, !registry.awaitsBootstrap {
             registry.exclude(.onlyVoterLostData(identity.node))
         } else if isChanged, identity.wasFormed, !identity.isFormed {
             registry.exclude(.cannotFound(identity.node))

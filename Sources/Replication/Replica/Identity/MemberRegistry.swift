@@ -15,6 +15,9 @@ final class MemberRegistry {
     private var members: [NodeID] { file.identity.members.map(\.node) }
     /// False for a node that joins a cluster, or knows of a membership change.
     private var mayForm: Bool
+    var isBootstrapManual = false
+    /// As of the start: only a formed node gets log entries.
+    private let isLogEmpty: Bool
     private(set) var isRemoved = false
     /// True while an only voter gives its peers time to object to its directory.
     var delaysFounding = false
@@ -45,10 +48,17 @@ final class MemberRegistry {
     /// Entries of this node's log that let directories in, and are not applied yet.
     private var coming: [ComingAdmission] = []
 
-    init(file: IdentityFile, origin: DirectoryOrigin, mayForm: Bool, fresh: DirectoryID) {
+    init(
+        file: IdentityFile,
+        origin: DirectoryOrigin,
+        mayForm: Bool,
+        isLogEmpty: Bool,
+        fresh: DirectoryID
+    ) {
         self.file = file
         self.origin = origin
         self.mayForm = mayForm
+        self.isLogEmpty = isLogEmpty
         self.fresh = fresh
         durable = file.identity
     }
@@ -406,15 +416,28 @@ final class MemberRegistry {
     ///
     /// Only then may any of them promise anything: from then on every member knows every other's
     /// directory, so that no emptied one is ever taken for new.
-    private func formIfAgreed() {
-        guard !identity.isFormed, !durable.isFormed, exclusion == nil, !needsWrite, mayForm else {
-            return
-        }
+    @discardableResult
+    private func formIfAgreed() -> Bool {
+        guard isFounding, !needsWrite, !isWriting else { return false }
         let tags = tags
-        guard members.allSatisfy({ $0 == node || heard[$0] == tags }) else { return }
+        guard members.allSatisfy({ $0 == node || heard[$0] == tags }) else { return false }
         form(with: tags)
         needsWrite = true
         heard = [:]
+        return true
+    }
+
+    private var isFounding: Bool {
+        !file.identity.isFormed && !durable.isFormed && exclusion == nil && mayForm
+    }
+
+    var awaitsBootstrap: Bool { isBootstrapManual && isLogEmpty && isFounding }
+
+    /// Forms a cluster of empty directories; the other founders follow a formed member.
+    ///
+    /// - Returns: false if the founders do not agree yet, or if one has a log, and so forms the cluster itself.
+    func bootstrap() -> Bool {
+        identity.members.allSatisfy { $0.promisedEntry.index == .zero } && formIfAgreed()
     }
 
     /// Each founder has stored where every log ended before any of them forms, so all find the same newest entry.
@@ -492,7 +515,7 @@ final class MemberRegistry {
     /// What has to be written, if anything has.
     func nextWrite() -> [DiskOperation]? {
         guard !isWriting else { return nil }
-        formIfAgreed()
+        if !awaitsBootstrap { formIfAgreed() }
         guard needsWrite else { return nil }
         needsWrite = false
         isNoted = false

@@ -10,6 +10,8 @@ package struct IdentityConfiguration: Sendable {
     package var place: UInt64
     /// Another place than the stored one is a move, not a copy.
     package var mayMove = false
+    /// A node with an empty log founds no cluster until an operator asks for that.
+    package var isBootstrapManual = false
     /// Tells the key that digests are made with from others; the same on all nodes.
     package var digestKeyMark: UInt64
     package init(fresh: DirectoryID, place: UInt64, digestKeyMark: UInt64 = 0) {
@@ -90,6 +92,24 @@ extension ReplicaNode {
         case .repairing: return .repairing
         case .barred: return .forming
         }
+    }
+
+    /// Whether only `bootstrap`, or a peer that has a log, can make this node part of a cluster.
+    package var awaitsBootstrap: Bool { registry?.awaitsBootstrap ?? false }
+
+    /// Applies a reloaded setting; a node that waits then founds the cluster by itself, or stops trying to.
+    package mutating func setBootstrap(isManual: Bool) { registry?.isBootstrapManual = isManual }
+
+    /// Founds the cluster at once, if every founder responds and is empty; a refused call leaves nothing behind.
+    package mutating func bootstrap(at now: Instant) -> BootstrapResult {
+        guard let wait = BootstrapWait(of: self, at: now) else {
+            return condition == .forming && registry?.identity.isFormed == false
+                ? .notWaiting : .alreadyFounded
+        }
+        guard wait.silentFounders.isEmpty, registry?.bootstrap() == true else {
+            return .notReady(wait)
+        }
+        return .founded
     }
 
     /// What this node says of its directory when it greets a peer; `nil` where nobody asks.

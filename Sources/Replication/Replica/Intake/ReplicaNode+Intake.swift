@@ -115,6 +115,8 @@ extension ReplicaNode {
         guard isServing, !isRetired, !departure.isIdle, condition != .excluded else {
             return .refused(.notServing)
         }
+        // Its directory is probably a stand-in for a disk that failed to mount, and would take the callback with it.
+        guard !awaitsBootstrap else { return .refused(.notServing) }
         // The leader may remove a leaving node that it cannot reach.
         if departure.isRequested, !canCommit { return .refused(.notServing) }
         let waiter = Intake.Waiter(

@@ -46,6 +46,9 @@ final class CopiedCluster {
         nodes[number].disk.cutPower(.nothing, &random)
     }
 
+    /// Sends a node the request of `verdict bootstrap`.
+    func bootstrap(at number: Int) { _ = nodes[number].process?.replica.bootstrap(at: now) }
+
     func step() throws {
         now = now.advanced(by: .milliseconds(Self.stepMilliseconds))
         wall = WallTime(milliseconds: wall.milliseconds + Self.stepMilliseconds)

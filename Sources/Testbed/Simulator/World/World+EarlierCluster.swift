@@ -5,6 +5,8 @@ internal import Verification
 /// After the run, the cluster is founded again on empty disks, and one node of the earlier one comes back.
 extension World {
     private static let maxFoundingSteps = 6000
+    /// A bootstrap takes about so long.
+    private static let latestPowerCutStep = 40
     private static let visitSteps = 20
 
     func meetEarlierCluster() {
@@ -23,7 +25,7 @@ extension World {
             seed: options.seed
         ) { self.configurationOnCopy(of: self.hosts[$0]) }
         do {
-            if let harm = try harm(of: visitor, to: cluster) {
+            if let harm = try harm(of: visitor, to: cluster, &random) {
                 checker.fail("an earlier cluster changes nothing", harm, at: now)
             }
         } catch {
@@ -31,9 +33,18 @@ extension World {
         }
     }
 
-    private func harm(of visitor: Process, to cluster: CopiedCluster) throws -> String? {
+    private func harm(of visitor: Process, to cluster: CopiedCluster, _ random: inout SeededRandom)
+        throws -> String?
+    {
         var isHealthy: Bool { cluster.processes.allSatisfy { $0?.replica.condition == .healthy } }
-        for _ in 0..<Self.maxFoundingSteps where !isHealthy { try cluster.step() }
+        let cutAt = random.below(Self.latestPowerCutStep)
+        for step in 0..<Self.maxFoundingSteps where !isHealthy {
+            if isBootstrapManual {
+                if step == cutAt { cluster.cutPower(random.below(cluster.processes.count)) }
+                cluster.bootstrap(at: random.below(cluster.processes.count))
+            }
+            try cluster.step()
+        }
         guard isHealthy else { return "the later cluster does not form" }
         let tables = cluster.processes.map { $0?.replica.greeting?.members }
         for _ in 0..<Self.visitSteps {

@@ -261,6 +261,7 @@ extension World {
         checkLogs()
         checkErasedBytes()
         checkDirectories()
+        emptyDisks()
         returnToCopies()
         meetEarlierCluster()
         trace.note(now, "END")

@@ -62,6 +62,8 @@ extension World {
             fresh: DirectoryID(high: host.directories.next(), low: host.directories.next()),
             place: host.disk.place
         )
+        // The operator adds the setting to a cluster that runs.
+        replica.identity?.isBootstrapManual = isBootstrapManual && !checker.committed.isEmpty
         return replica
     }
 

@@ -50,6 +50,7 @@ final class VirtualCluster: TestCluster {
                 .current, 76 + replica.incarnation, node.timers.requestHold
             )
             replica.release.level = started.level
+            replica.identity?.isBootstrapManual = node.isBootstrapManual
             replica.limits.feedPage = 4
             if started.usesDataFiles {
                 replica.state.checkpointAttempts = 10

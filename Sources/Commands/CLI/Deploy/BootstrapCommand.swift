@@ -1,0 +1,131 @@
+import Client
+import Glibc
+import HTTP
+
+package enum BootstrapCommand {
+    private static let defaultSeconds = 30
+
+    package static let command = Command(
+        name: "bootstrap",
+        summary: "found a new cluster whose nodes have bootstrap: \"manual\"",
+        details: """
+            Run it once, after the first start of the nodes. It waits until every node responds, founds the cluster
+            if all their data directories are empty, and then waits until every node is ready.
+
+            Never run it from a start script, or for a cluster that has lost its disks: a second cluster would
+            decide the first one's attempts again. Mount the disks, or restore a backup.
+
+            Exits 1 and changes nothing if the cluster is founded already, or if a node does not respond in time.
+            Exits 3 if no node responds.
+            """,
+        options: [
+            .cluster,
+            .init(
+                name: "--timeout",
+                value: "SECONDS",
+                help: "how long to wait for the nodes (default \(defaultSeconds))"
+            ),
+        ]
+    ) { arguments throws(CommandFailure) in
+        let file = try ClusterFile.load(arguments)
+        _ = try file.tokens.operate
+        let seconds = try arguments.integer("--timeout", 1...600) ?? defaultSeconds
+        let run = BootstrapRun(file, within: .seconds(seconds))
+        try run.found()
+        try run.awaitReadiness()
+        Terminal.print("the cluster is founded, and every node is ready")
+        return .done
+    }
+}
+
+/// Asks the nodes in turn until one founds the cluster.
+///
+/// A node acts on a request at once or not at all, so no permission outlasts the command.
+private struct BootstrapRun {
+    private static let requestTimeout = Duration.seconds(3)
+    private static let pauseMicroseconds: UInt32 = 250_000
+
+    private let file: ClusterFile
+    private let timeout: Duration
+
+    init(_ file: ClusterFile, within timeout: Duration) {
+        self.file = file
+        self.timeout = timeout
+    }
+
+    func found() throws(CommandFailure) {
+        var status = ExitStatus.unreachable
+        let obstacles = try retry(while: "waiting for every node") { () throws(CommandFailure) in
+            var obstacles: [String] = []
+            for node in file.nodes {
+                guard let obstacle = try ask(node) else { return [] }
+                if obstacle.hasResponded { status = .no }
+                obstacles.append("node \(node.node) at \(node.http): \(obstacle.reason)")
+            }
+            return obstacles
+        }
+        guard !obstacles.isEmpty else { return }
+        throw failure(status, "no node has founded the cluster", obstacles)
+    }
+
+    func awaitReadiness() throws(CommandFailure) {
+        let obstacles = try retry(while: "waiting until every node is ready") {
+            file.nodes.compactMap { node in
+                unreadiness(of: node).map { "node \(node.node) at \(node.http): \($0)" }
+            }
+        }
+        guard !obstacles.isEmpty else { return }
+        throw failure(.no, "the cluster is founded, but not ready; see verdict status", obstacles)
+    }
+
+    /// - Returns: `nil` once this command has founded the cluster.
+    private func ask(_ node: ClusterFile.Node) throws(CommandFailure) -> (
+        reason: String, hasResponded: Bool
+    )? {
+        let reply: Reply<Void>
+        do {
+            reply = try file.send(.bootstrap(), to: node, within: Self.requestTimeout)
+        } catch {
+            return ("\(error)", false)
+        }
+        let detail = reply.response.problem?.detail ?? reply.response.problemText
+        switch reply.status {
+        case 200: return nil
+        case 409: throw CommandFailure(.no, "node \(node.node): \(detail)")
+        case 500...: return (detail, true)
+        default: throw CommandFailure(.no, "node \(node.node): \(reply.response.problemText)")
+        }
+    }
+
+    private func unreadiness(of node: ClusterFile.Node) -> String? {
+        do {
+            let reply = try file.send(.readiness(), to: node, within: Self.requestTimeout)
+            return reply.isSuccess ? nil : reply.response.problemText
+        } catch {
+            return "\(error)"
+        }
+    }
+
+    /// Repeats a step until it names no obstacle, or the time is over.
+    ///
+    /// - Returns: the obstacles of its last run.
+    private func retry(
+        while activity: String,
+        _ step: () throws(CommandFailure) -> [String]
+    ) throws(CommandFailure) -> [String] {
+        let deadline = ContinuousClock.now + timeout
+        var obstacles = try step()
+        if !obstacles.isEmpty { Terminal.error("\(activity)…") }
+        while !obstacles.isEmpty, ContinuousClock.now < deadline {
+            usleep(Self.pauseMicroseconds)
+            obstacles = try step()
+        }
+        return obstacles
+    }
+
+    private func failure(_ status: ExitStatus, _ result: String, _ obstacles: [String])
+        -> CommandFailure
+    {
+        CommandFailure(status, ([result + ":"] + obstacles).joined(separator: "\n         "))
+    }
+}
