@@ -45,10 +45,9 @@ for n in 1 2 3; do
     send $n prod/node-$n
     on_node $n '4. Start the nodes'
 done
+administer '4. Start the nodes' 2
 administer '5. Start the balancers'
 for n in 1 2 3; do
-    # A balancer that has found its own node not ready yet would pass the next requests to another region.
-    eventually curl -sf --cacert admin/home/prod/ca.pem "https://10.0.$n.1:8443/readyz"
     send $n prod/haproxy.cfg verdict.example.pem
     # The hosts share one network, so a balancer at every address would take the other hosts' requests too.
     sed -i "s/bind :443 /bind 10.0.$n.1:443 /" $n/home/haproxy.cfg
@@ -77,6 +76,20 @@ on admin "$from_staff" | grep '"locked":false'
 fails on admin "$unlock"
 on admin "${from_staff//:8444/}" | grep 404
 fails grep subjects/ann ./?/balancer
+
+echo "== The cluster is founded once, and its nodes wait after all disks are lost"
+fails administer '4. Start the nodes' 2
+for n in 1 2 3; do on $n 'sudo systemctl disable --now verdict'; done
+for n in 1 2 3; do
+    find $n/disk -mindepth 1 -delete
+    on $n 'sudo systemctl enable --now verdict'
+done
+waits() { curl -s --cacert admin/home/prod/ca.pem "https://10.0.$1.1:8443/readyz" | grep 'mount its disks.*verdict bootstrap'; }
+for n in 1 2 3; do eventually waits $n; done
+fails on admin 'verdict status --cluster prod/cluster.json' | tee status
+same "$(grep -c ' forming ' status)" 3
+grep -F '[not_founded]' status
+grep ': 1 problem$' status
 
 echo "== No block was left out"
 same "$(sort -u used | grep -c '^go-live ')" "$(grep -c '```sh' $manual/go-live.md)"
