@@ -1,26 +1,47 @@
 import FoundationEssentials
+import Synchronization
 import Testing
 
 /// Seeds that have found a bug.
 private let pinnedSeeds: [UInt64] = [21, 13_500_764]
+private let usualRuns: UInt64 = 24
+
+private func setting(_ name: String) -> UInt64? {
+    ProcessInfo.processInfo.environment[name].flatMap { UInt64($0) }
+}
 
 /// `DAY_SEED` and `DAY_RUNS` select other seeds.
 private func seeds() -> [UInt64] {
-    let environment = ProcessInfo.processInfo.environment
-    let chosen = environment["DAY_SEED"].flatMap { UInt64($0) }
-    let first = chosen ?? 1
-    let runs = environment["DAY_RUNS"].flatMap { UInt64($0) } ?? 8
-    return Array(first..<first + runs) + (chosen == nil ? pinnedSeeds : [])
+    let first = setting("DAY_SEED") ?? 1
+    let runs = setting("DAY_RUNS") ?? usualRuns
+    return Array(first..<first + runs) + (setting("DAY_SEED") == nil ? pinnedSeeds : [])
 }
 
 @Suite("an ordinary day breaks nothing", .serialized)
 struct OrdinaryDayTests {
+    /// What the days of this process have not played yet.
+    private static let missing = Mutex(everyDraw)
+
+    private static var everyDraw: Set<String> {
+        let kinds: [[Any]] = [
+            Person.Habit.allCases, DayTraffic.Period.allCases, DayOperator.Chore.allCases,
+            DayWorld.Event.allCases, Incident.allCases, [DayOperator.reread, DayWorld.overlap],
+        ]
+        return Set(kinds.joined().map { "\($0)" })
+    }
+
     @Test("whole nodes keep their promises to people, backends and operators", arguments: seeds())
     func day(seed: UInt64) throws {
         let day = try Day(seed: seed)
-        try day.play()
+        let idles = seed == setting("DAY_IDLE_SEED")
+        try day.play(idles: idles)
+        Self.missing.withLock { $0.subtract(day.drawn) }
+        if seed == seeds().last, seeds().count >= usualRuns {
+            #expect(Self.missing.withLock { $0.sorted() } == [], "no day has drawn these")
+        }
         guard !day.violations.isEmpty else { return }
-        let lines = day.violations + ["Replay with DAY_SEED=\(seed) DAY_RUNS=1."] + day.events
-        Issue.record("\(lines.joined(separator: "\n"))")
+        let replay =
+            "Replay with DAY_SEED=\(seed) DAY_RUNS=1\(idles ? " DAY_IDLE_SEED=\(seed)" : "")."
+        Issue.record("\((day.violations + [replay] + day.events).joined(separator: "\n"))")
     }
 }

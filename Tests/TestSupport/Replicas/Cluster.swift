@@ -213,6 +213,16 @@ final class Cluster {
         }
     }
 
+    /// Messages in this one direction are lost in silence.
+    func cut(from: Int, to: Int) { isCut[from][to] = true }
+
+    /// Ends a cut as TCP does: the connection that has lost messages is replaced.
+    func repairLink(_ a: Int, _ b: Int) {
+        isCut[a][b] = false
+        isCut[b][a] = false
+        if members[a].process != nil, members[b].process != nil { resetLink(a, b) }
+    }
+
     func heal() {
         for a in isCut.indices { for b in isCut.indices { isCut[a][b] = false } }
     }

@@ -23,14 +23,17 @@ final class Backend {
         token = day.cluster.document.tokens.ingest
     }
 
-    /// A team uses its new flow wherever that works already.
+    /// A team uses a new or a retired flow wherever that works.
     func open(
         _ attempt: String,
         in flow: DayFlow,
         _ body: String,
         resume: @escaping (Response) throws -> Void
     ) throws {
-        let nodes = flow == .fresh ? day.admin.nodes(with: flow) : day.cluster.numbers
+        let nodes = { [unowned self] in
+            let working = day.admin.nodes(with: flow)
+            return working.isEmpty ? day.cluster.numbers : working
+        }
         try sendAndRepeat(
             "PUT",
             "/v1/attempts/\(attempt)",
@@ -52,7 +55,7 @@ final class Backend {
             "/v1/attempts/\(attempt)/callbacks",
             body,
             key: key,
-            to: day.cluster.numbers,
+            to: { [unowned self] in day.cluster.numbers },
             resume: resume
         )
     }
@@ -75,7 +78,7 @@ final class Backend {
         _ path: String,
         _ body: String,
         key: String?,
-        to nodes: [Int],
+        to nodes: @escaping () -> [Int],
         resume: @escaping (Response) throws -> Void
     ) throws {
         let headers = key.map { [("Idempotency-Key", $0)] } ?? []
@@ -102,10 +105,10 @@ final class Backend {
 
     private func send(
         _ request: @escaping () -> String,
-        to nodes: [Int],
+        to nodes: @escaping () -> [Int],
         resume: @escaping (Response) throws -> Void
     ) throws {
-        try day.agenda.send(request(), to: day.pick(nodes)) { [unowned self] response in
+        try day.agenda.send(request(), to: day.pick(nodes())) { [unowned self] response in
             if let response, response.status != 503 { return try resume(response) }
             day.agenda.after(0.5) { [unowned self] in
                 try send(request, to: nodes, resume: resume)

@@ -14,10 +14,12 @@ final class Day {
     private(set) lazy var admin = DayOperator(self)
     private(set) lazy var findings = FindingOracle(self)
     private(set) lazy var webhooks = WebhookOracle(self)
-    private lazy var world = DayWorld(self)
+    private(set) lazy var world = DayWorld(self)
     /// What the operator and the world did, for the reader of a failure.
     private(set) var events: [String] = []
     private(set) var violations: [String] = []
+    /// The habits, chores, events and incidents that were played.
+    private(set) var drawn: Set<String> = []
     private var random: SeededGenerator
 
     init(seed: UInt64) throws {
@@ -26,7 +28,8 @@ final class Day {
         agenda = Agenda(cluster)
     }
 
-    func play() throws {
+    /// A day that `idles` goes on until every warning must have ended.
+    func play(idles: Bool = false) throws {
         cluster.replicas.latency = .milliseconds(pick([2, 35, 35, 80]))
         try admin.install()
         try agenda.run(for: 5)
@@ -46,10 +49,13 @@ final class Day {
         let alerts = try backend.read(stream: "alerts")
         for person in traffic.people { person.judge(outcomes: outcomes, alerts: alerts) }
         webhooks.judge(outcomes)
+        if idles { try agenda.run(for: FindingOracle.memorySeconds + DayFlow.expirySeconds) }
         if chance(percent: 40) { try pick(Incident.allCases).play(on: self) }
     }
 
     func note(_ event: String) { events.append("\(time): \(event)") }
+
+    func count(_ draw: some Any) { drawn.insert("\(draw)") }
 
     func expect(_ holds: Bool, _ promise: String, _ detail: @autoclosure () -> String) {
         guard !holds else { return }

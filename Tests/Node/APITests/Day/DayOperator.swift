@@ -1,11 +1,13 @@
 @testable import TestSupport
 import HTTP
 
-/// Changes the configuration as the manual says, with a minute or two between reloads, and may forget a node.
+/// Edits the master files, and copies them host by host with a minute or two in between; it may forget a host.
 final class DayOperator {
-    private enum Chore: CaseIterable {
+    enum Chore: CaseIterable {
         case addFlow, retireFlow, widenWebhook, narrowWebhook, rotateToken, pauseIdleWebhook
     }
+
+    static let reread = "a node rereads old files"
 
     private(set) var isDone = false
     /// What each node has last read.
@@ -13,7 +15,13 @@ final class DayOperator {
     private(set) var pausedTeam: Team?
     private unowned let day: Day
     private var files = DaySettings()
-    private var outdatedNodes: Set<Int> = []
+    /// What each host's disk has.
+    private var copies: [Int: DaySettings] = [:]
+    /// The nodes that have not read the newest secrets, which all hosts share here.
+    private var lackingSecrets: Set<Int> = []
+    private var outdatedNodes: [Int] {
+        cluster.numbers.filter { loaded[$0] != files || lackingSecrets.contains($0) }
+    }
     private var cluster: VirtualCluster { day.cluster }
 
     init(_ day: Day) { self.day = day }
@@ -27,22 +35,28 @@ final class DayOperator {
         try cluster.edit(cluster.secretsFile) {
             $0.replacingFirst("digest_key:", with: "webhooks: { \(secrets.joined()) }, digest_key:")
         }
-        try edit { _ in }
+        for node in cluster.numbers { try copyFiles(to: node) }
         for node in cluster.numbers { try start(node) }
         try cluster.awaitReady()
     }
 
     func start() {
-        day.findings.allow(["configuration_differs", "reload_needed"]) { [unowned self] in
+        day.findings.allow(["configuration_differs", "reload_needed"]) { [unowned self] _ in
             !outdatedNodes.isEmpty
         }
-        day.findings.allow(["webhook_paused"]) { [unowned self] in pausedTeam != nil }
+        day.findings.allow(["reload_needed"]) { [unowned self] _ in
+            hasRetired(.legacy) && day.world.lacksNode
+        }
+        day.findings.allow(["webhook_paused"]) { [unowned self] _ in pausedTeam != nil }
         work(through: Array(day.some(of: Chore.allCases).prefix(3)))
     }
 
     /// Does what the findings ask for.
     func tidyUp() throws {
-        for node in outdatedNodes.sorted() { try reload(node) }
+        for node in outdatedNodes {
+            try copyFiles(to: node)
+            try reload(node)
+        }
         if let pausedTeam { try operate("/v1/webhooks/\(pausedTeam)/resume") }
         pausedTeam = nil
     }
@@ -51,31 +65,45 @@ final class DayOperator {
         cluster.numbers.filter { loaded[$0]?.flows.contains(flow) == true }
     }
 
+    func hasRetired(_ flow: DayFlow) -> Bool { flow != .fresh && !files.flows.contains(flow) }
+
     func start(_ node: Int) throws {
         try cluster.start(node)
         hasReadFiles(node)
     }
 
-    func edit(_ change: (inout DaySettings) -> Void) throws {
-        change(&files)
-        for node in cluster.numbers {
-            try cluster.edit(cluster.configuration(of: node)) {
-                $0.split(separator: "flows: {")[0] + files.text + "}"
-            }
+    func edit(_ change: (inout DaySettings) -> Void) { change(&files) }
+
+    private func copyFiles(to node: Int) throws {
+        guard copies.updateValue(files, forKey: node) != files else { return }
+        try cluster.edit(cluster.configuration(of: node)) {
+            $0.split(separator: "flows: {")[0] + files.text + "}"
         }
-        outdatedNodes = Set(cluster.numbers)
     }
 
     func editSecrets(replacing old: String, with new: String) throws {
         try cluster.edit(cluster.secretsFile) { $0.replacingFirst(old, with: new) }
-        outdatedNodes = Set(cluster.numbers)
+        lackingSecrets = Set(cluster.numbers)
     }
 
-    func operate(_ path: String, body: String? = nil) throws {
+    /// The operator gives up while that node is away, because a later transfer would surprise the day.
+    func transferLeadership(to node: Int) throws {
+        let body = #"{"node":\#(node),"forward":true}"#
+        try operate("/v1/cluster/leader", body: body) { [unowned self] in !day.world.lacksNode }
+    }
+
+    private func operate(
+        _ path: String,
+        body: String? = nil,
+        while isWanted: @escaping () -> Bool = { true }
+    ) throws {
+        guard isWanted() else { return }
         let request = Wire.request("POST", path, token: cluster.document.tokens.operate, body: body)
         try day.agenda.send(request, to: day.pick(cluster.numbers)) { [unowned self] response in
             guard let response, response.status != 503 else {
-                return day.agenda.after(1) { [unowned self] in try operate(path, body: body) }
+                return day.agenda.after(1) { [unowned self] in
+                    try operate(path, body: body, while: isWanted)
+                }
             }
             day.expect(
                 response.status < 400,
@@ -89,6 +117,7 @@ final class DayOperator {
         guard let chore = chores.first else { return isDone = true }
         day.agenda.after(day.seconds(5...60)) { [unowned self] in
             day.note("the operator begins to \(chore)")
+            day.count(chore)
             try perform(chore) { [unowned self] in work(through: Array(chores.dropFirst())) }
         }
     }
@@ -96,22 +125,24 @@ final class DayOperator {
     private func perform(_ chore: Chore, then next: @escaping Agenda.Step) throws {
         switch chore {
         case .addFlow:
-            try edit {
+            edit {
                 $0.flows.append(.fresh)
                 $0.webhooks[.bank]?.append(.fresh)
             }
-            day.traffic.begin(using: .fresh)
-        case .retireFlow:
-            day.traffic.stop(using: .legacy)
-            // The last opens may still wait for a majority.
-            return day.agenda.after(15) { [unowned self] in
-                try edit { $0.flows.removeAll { $0 == .legacy } }
-                rollOut(then: next)
+            day.agenda.once({ [unowned self] in !nodes(with: .fresh).isEmpty }) { [unowned self] in
+                try day.traffic.begin(using: .fresh)
             }
-        case .widenWebhook: try edit { $0.webhooks[.bank]?.append(day.pick([.otp, .app])) }
+        case .retireFlow:
+            try day.traffic.begin(using: .legacy)
+            let unlists = day.chance(percent: 50)
+            edit {
+                $0.flows.removeAll { $0 == .legacy }
+                if unlists { $0.webhooks[.bank]?.removeAll { $0 == .legacy } }
+            }
+        case .widenWebhook: edit { $0.webhooks[.bank]?.append(day.pick([.otp, .app])) }
         case .narrowWebhook:
             let flow = day.pick(day.traffic.flows)
-            try edit { $0.webhooks = $0.webhooks.mapValues { $0.filter { $0 != flow } } }
+            edit { $0.webhooks = $0.webhooks.mapValues { $0.filter { $0 != flow } } }
         case .rotateToken: return try rotateToken(then: next)
         case .pauseIdleWebhook:
             if !day.traffic.flows.contains(where: { DaySettings().sends($0, to: .shop) }) {
@@ -146,9 +177,22 @@ final class DayOperator {
         guard let node = nodes.first else { return day.agenda.after(0, next) }
         day.agenda.once({ [unowned self] in cluster.nodes[node]?.isPaused != true }) {
             [unowned self] in
+            try copyFiles(to: node)
             try reload(node)
-            day.agenda.after(nodes.count > 1 ? day.seconds(1...120) : 0) { [unowned self] in
+            let pause = nodes.count > 1 ? day.seconds(1...120) : 0
+            if day.chance(percent: 50) { reread(after: day.seconds(0...pause)) }
+            day.agenda.after(pause) { [unowned self] in
                 reload(inTurn: Array(nodes.dropFirst()), then: next)
+            }
+        }
+    }
+
+    /// A certificate's renewal hook reloads every node, whatever files its host has.
+    private func reread(after seconds: Double) {
+        day.agenda.after(seconds) { [unowned self] in
+            for node in cluster.numbers where cluster.nodes[node]?.isPaused == false {
+                if copies[node] != files { day.count(Self.reread) }
+                try reload(node)
             }
         }
     }
@@ -160,8 +204,9 @@ final class DayOperator {
     }
 
     private func hasReadFiles(_ node: Int) {
-        day.note("node \(node) reads its files")
-        loaded[node] = files
-        outdatedNodes.remove(node)
+        day.note("node \(node) reads \(copies[node] == files ? "the current" : "old") files")
+        day.findings.noteCauses()
+        loaded[node] = copies[node]
+        lackingSecrets.remove(node)
     }
 }

@@ -2,7 +2,7 @@
 
 /// Draws who comes when, and plays the carrier and the checker for them.
 final class DayTraffic {
-    private enum Period: CaseIterable { case steady, batch, night }
+    enum Period: CaseIterable { case steady, batch, night }
 
     private(set) var people: [Person] = []
     private(set) var isOver = false
@@ -31,11 +31,14 @@ final class DayTraffic {
         play(day.shuffled([.steady, .steady] + day.some(of: Period.allCases)))
     }
 
-    func begin(using flow: DayFlow) { flows.append(flow) }
-    func stop(using flow: DayFlow) { flows = flows.map { $0 == flow ? .login : $0 } }
+    /// A team uses the flow from now on, wherever a node has it, and may begin with a backlog.
+    func begin(using flow: DayFlow) throws {
+        flows.append(flow)
+        if day.chance(percent: 50) { try batch(in: flow) }
+    }
 
     func add(_ flow: DayFlow, _ habit: Person.Habit, isDialled: Bool) throws {
-        if flow == .fresh, day.admin.nodes(with: flow).isEmpty { return }
+        if isOrdinary, day.admin.nodes(with: flow).isEmpty { return }
         let person = Person(day, number: people.count, flow, habit, isDialled: isDialled)
         people.append(person)
         try person.arrive()
@@ -44,11 +47,12 @@ final class DayTraffic {
     private func play(_ periods: [Period]) {
         guard let period = periods.first else { return isOver = true }
         day.note("the traffic is \(period)")
+        day.count(period)
         let length = day.seconds(90...180)
         switch period {
         case .steady: stream(for: length, meanGap: day.pick([1, 2, 4]))
         case .night: stream(for: length, meanGap: 100)
-        case .batch: day.agenda.after(0) { [unowned self] in try batch() }
+        case .batch: day.agenda.after(0) { [unowned self] in try batch(in: day.pick(flows)) }
         }
         day.agenda.after(length) { [unowned self] in play(Array(periods.dropFirst())) }
     }
@@ -63,8 +67,7 @@ final class DayTraffic {
     }
 
     /// A team asks many customers at once, and some of them do not react.
-    private func batch() throws {
-        let flow = day.pick(flows)
+    private func batch(in flow: DayFlow) throws {
         let isDialled = day.chance(percent: 50)
         for _ in 0..<day.pick([30, 60, 100]) {
             try add(

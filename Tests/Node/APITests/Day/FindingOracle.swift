@@ -7,17 +7,22 @@ final class FindingOracle {
     private struct Allowance {
         let codes: [String]
         let severity: String
-        let hasCause: () -> Bool
-        var until = 0.0
+        let hasCause: (_ node: Int) -> Bool
+        /// By node.
+        var until: [Int: Double] = [:]
     }
 
     /// A finding ends by itself so long after its cause.
     private static let lingerSeconds = 15.0
+    /// The longest that a warning describes the past, with time for its cause to reach the log.
+    static let memorySeconds = 3600 + DayFlow.expirySeconds
 
     /// By node.
     private(set) var latest: [Int: [Finding]] = [:]
     private unowned let day: Day
     private var allowances: [Allowance] = []
+    /// By code.
+    private var remembered: [String: Double] = [:]
     private var reported: Set<String> = []
 
     init(_ day: Day) { self.day = day }
@@ -25,15 +30,20 @@ final class FindingOracle {
     func allow(
         _ codes: [String],
         severity: String = "warning",
-        while hasCause: @escaping () -> Bool
+        while hasCause: @escaping (_ node: Int) -> Bool
     ) {
         allowances.append(Allowance(codes: codes, severity: severity, hasCause: hasCause))
     }
 
+    /// For a warning that describes the last hour.
+    func allowForAnHour(_ code: String) { remembered[code] = day.agenda.now + Self.memorySeconds }
+
     /// Call it before a short cause ends.
     func noteCauses() {
-        for at in allowances.indices where allowances[at].hasCause() {
-            allowances[at].until = day.agenda.now + Self.lingerSeconds
+        for at in allowances.indices {
+            for node in day.cluster.numbers where allowances[at].hasCause(node) {
+                allowances[at].until[node] = day.agenda.now + Self.lingerSeconds
+            }
         }
     }
 
@@ -59,9 +69,11 @@ final class FindingOracle {
         let severity = finding.severity.rawValue
         let hasCause = allowances.contains {
             $0.codes.contains(finding.code) && $0.severity == severity
-                && ($0.hasCause() || day.agenda.now < $0.until)
+                && ($0.hasCause(node) || day.agenda.now < $0.until[node, default: 0])
         }
-        guard finding.severity != .note, !hasCause,
+        let isRemembered =
+            finding.severity == .warning && day.agenda.now < remembered[finding.code, default: 0]
+        guard finding.severity != .note, !hasCause, !isRemembered,
             reported.insert(finding.code + severity).inserted
         else { return }
         let promise =

@@ -20,12 +20,13 @@ enum Incident: CaseIterable {
 
     func play(on day: Day) throws {
         day.traffic.isOrdinary = false
-        try day.admin.edit { $0.webhooks[.bank] = [.pin] }
+        day.admin.edit { $0.webhooks[.bank] = [.pin] }
         try day.admin.tidyUp()
         day.agenda.every(Self.gapSeconds) { [unowned day] in
             try day.traffic.add(.pin, .passes, isDialled: true)
         }
         try day.agenda.run(for: Self.phaseSeconds)
+        day.count(self)
         day.note("the incident \(self) begins")
         try cause(on: day)
         let isReported = {
@@ -46,7 +47,7 @@ enum Incident: CaseIterable {
         switch self {
         case .revokedToken:
             try day.admin.editSecrets(replacing: day.backend.token, with: "ingest-token-0003")
-        case .removedFlow: try day.admin.edit { $0.flows.removeAll { $0 == .pin } }
+        case .removedFlow: day.admin.edit { $0.flows.removeAll { $0 == .pin } }
         case .refusingCarrier: day.cluster.carriers[0].faults = [.init(failure: .status(401))]
         case .failingChecker: day.cluster.checker.service.faults = [.init(failure: .status(500))]
         case .deadReceiver:

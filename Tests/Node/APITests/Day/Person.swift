@@ -37,6 +37,13 @@ final class Person {
     private let flow: DayFlow
     private let habit: Habit
     private let isDialled: Bool
+    private let arrivedAt: Double
+    /// Every node had retired the flow before one could open the attempt.
+    private var isRefused = false
+    private var lastActedAt = 0.0
+    private var entries = 0
+    /// The number of the entry with which the victim has completed the report.
+    private var reportingEntry: Int?
     private var code = ""
     private var call: PlatformCall?
     private var rings = 0
@@ -52,6 +59,8 @@ final class Person {
         self.habit = habit
         self.isDialled = isDialled
         attempt = "va_\(number)"
+        arrivedAt = day.agenda.now
+        day.count(habit)
     }
 
     // MARK: The open
@@ -62,8 +71,9 @@ final class Person {
             #""flow":"\#(flow)","subject":"s\#(number)","targets":{"verified":"\#(Phone.verifiedTarget)"}\#(challenge())"#
         try day.backend.open(attempt, in: flow, "{\(members)\(dial)}") { [unowned self] response in
             guard response.status < 400 else {
+                isRefused = true
                 return day.expect(
-                    !day.traffic.isOrdinary,
+                    !day.traffic.isOrdinary || day.admin.hasRetired(flow),
                     "an open succeeds",
                     "\(attempt): \(response.text)"
                 )
@@ -96,7 +106,9 @@ final class Person {
 
     // MARK: The call
 
-    var awaitsRing: Bool { isDialled && rings == 0 }
+    var awaitsRing: Bool {
+        isDialled && rings == 0 && !isRefused && day.agenda.now < arrivedAt + DayFlow.expirySeconds
+    }
     var callID: String { "CA\(number)" }
 
     /// The carrier has accepted a dial with these fields.
@@ -127,7 +139,9 @@ final class Person {
             fallbackURL: fallback,
             statusURL: status
         ) { [unowned self] in
-            try react(to: $0)
+            let reaction = try react(to: $0)
+            if case .keys = reaction { entries += 1 }
+            return reaction
         }
         day.agenda.after(day.seconds(2...12)) { [unowned self] in
             guard habit != .doesNotAnswer else {
@@ -157,17 +171,20 @@ final class Person {
 
     private func report() -> PlatformCall.Reaction {
         if hasReported {
-            return habit == .reportsAndConfirms ? .keys(Self.fraudDigit, pound: true) : .hangUp
+            guard habit == .reportsAndConfirms else { return .hangUp }
+            reportingEntry = reportingEntry ?? entries + 1
+            return .keys(Self.fraudDigit, pound: true)
         }
         if flow == .otp, prompts == 1, day.chance(percent: 70) { return .keys("1") }
         hasReported = true
         if flow == .otp {
             // The thief has talked them out of the code. That is a true dispute, whose warning outlasts the day.
             type([code])
-            day.findings.allow(["outcomes_disputed"]) { true }
+            day.findings.allowForAnHour("outcomes_disputed")
         }
         let pound =
             flow.needsPoundToReport && (habit == .reportsAndHangsUp || day.chance(percent: 50))
+        if pound || !flow.needsPoundToReport { reportingEntry = entries + 1 }
         return .keys(Self.fraudDigit, pound: pound)
     }
 
@@ -194,9 +211,10 @@ final class Person {
             let body = #"{"event":"digits","digits":"\#(entry)","channel":"web"}"#
             try day.backend.report(attempt, body, key: "page-\(entries.count)") {
                 [unowned self] response in
+                lastActedAt = day.agenda.now
                 let hasPassed = response.text.contains(#""call_verified":true"#)
                 day.expect(
-                    habit.isVictim || hasPassed == (entry == code),
+                    habit.isVictim || hasPassed == (entry == code) || !hasPassed && hasMetOutage,
                     "a page lets in whoever types the right code",
                     "\(attempt): \(response.text)"
                 )
@@ -217,6 +235,16 @@ final class Person {
 
     // MARK: Oracles
 
+    private var hasMetOutage: Bool {
+        let end = max(call?.endedAt ?? arrivedAt + DayFlow.expirySeconds, lastActedAt)
+        return day.world.hadOutage(during: arrivedAt...end)
+    }
+
+    /// An outage may end a call before any node has got the report.
+    private var isReportAcknowledged: Bool {
+        reportingEntry.map { $0 <= call?.acknowledgedEntries ?? 0 } ?? false
+    }
+
     private var timeline: String {
         (try? day.cluster.timelineResponse(attempt, at: 1).text) ?? "no timeline"
     }
@@ -230,14 +258,19 @@ final class Person {
                 + (call?.transcript ?? [holds ? "" : timeline])
             day.expect(holds, promise, story.joined(separator: "\n    "))
         }
-        expect(states.count == 1, "each attempt has one outcome")
+        expect(states.count == 1 || isRefused && states.isEmpty, "each attempt has one outcome")
+        guard !isRefused else { return }
         guard !habit.isVictim else {
-            return expect(raised.contains("fraud_reported"), "a fraud report raises an alert")
+            return expect(
+                raised.contains("fraud_reported") || hasMetOutage && !isReportAcknowledged,
+                "a fraud report raises an alert"
+            )
         }
         expect(raised.isEmpty, "no honest person is reported or locked")
         guard habit.followsPrompts else {
             return expect(states != ["verified"], "nobody passes without an entry")
         }
+        guard !hasMetOutage else { return }
         expect(
             states == ["verified"] && (flow == .otp || call?.hasReachedTarget == true),
             "whoever follows the prompts passes"

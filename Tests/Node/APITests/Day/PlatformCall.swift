@@ -14,6 +14,9 @@ final class PlatformCall {
     /// It has gone on at another node.
     private(set) var wasMoved = false
     private(set) var hasReachedTarget = false
+    private(set) var endedAt: Double?
+    /// How many of the person's entries a node has answered with a document.
+    private(set) var acknowledgedEntries = 0
     /// The requests and documents, for the reader of a failure.
     private(set) var transcript: [String] = []
     private unowned let day: Day
@@ -53,7 +56,7 @@ final class PlatformCall {
         day.agenda.after(day.seconds(0...day.pick([1, 1, 60]))) { [unowned self] in
             try post(statusURL, fields, to: destination(of: statusURL)) { [unowned self] response in
                 // A status callback has no fallback URL, and the warning of its loss describes the last hour.
-                if response == nil { day.findings.allow(["calls_unreported"]) { true } }
+                if response == nil { day.findings.allowForAnHour("calls_unreported") }
             }
         }
     }
@@ -69,6 +72,7 @@ final class PlatformCall {
             guard let response, response.status == 200 else {
                 return try fallBack(from: url, fields)
             }
+            if fields["Digits"] != nil { acknowledgedEntries += 1 }
             repeatLater(url, fields, first: response)
             try run(response)
         }
@@ -108,7 +112,10 @@ final class PlatformCall {
         try request(url)
     }
 
-    private func end() { report(status: "completed", sequence: 3) }
+    private func end() {
+        endedAt = day.agenda.now
+        report(status: "completed", sequence: 3)
+    }
 
     /// Only a response with a disposition is recorded; a hold or a poll has none.
     private func repeatLater(_ url: String, _ fields: [String: String], first: Response) {

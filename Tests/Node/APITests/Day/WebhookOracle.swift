@@ -5,14 +5,29 @@ import Replica
 
 /// Plays the receivers, and compares what they get with the settings of whichever node led.
 final class WebhookOracle {
+    /// A time in which a node led, and no node read other files.
+    private struct Period {
+        let leader: Int
+        let loaded: [Int: DaySettings]
+        let start: Double
+        var end = Double.infinity
+
+        /// Whether the team gets an outcome; `nil` if that waits for a leader that knows its flow.
+        func sends(_ flow: DayFlow, to team: Team) -> Bool? {
+            if loaded[leader]?.sends(flow, to: team) == true { return true }
+            if loaded[leader]?.flows.contains(flow) == true { return false }
+            return loaded.values.contains { $0.sends(flow, to: team) } ? nil : false
+        }
+    }
+
     /// Covers an election or a pause, and the first retry.
     static let deliverySeconds = 15.0
 
     private unowned let day: Day
     /// The first arrival of each attempt's outcome.
     private var arrivals: [Team: [String: Double]] = [:]
-    private var periods: [(start: Double, end: Double, settings: DaySettings)] = []
-    private var leader = 0
+    /// By their start; those of a deposed leader and its successor overlap.
+    private var periods: [Period] = []
 
     init(_ day: Day) { self.day = day }
 
@@ -34,12 +49,18 @@ final class WebhookOracle {
         let leaders = day.cluster.numbers.filter {
             day.cluster.nodes[$0]?.process.replica.isCurrentLeader == true
         }
-        guard let node = leaders.first, let settings = day.admin.loaded[node] else { return }
-        if node != leader { day.note("node \(node) leads") }
-        leader = node
-        guard settings != periods.last?.settings else { return }
-        if !periods.isEmpty { periods[periods.count - 1].end = day.agenda.now }
-        periods.append((day.agenda.now, .infinity, settings))
+        var led: [Int] = []
+        for at in periods.indices where periods[at].end == .infinity {
+            led.append(periods[at].leader)
+            if !leaders.contains(periods[at].leader) || periods[at].loaded != day.admin.loaded {
+                periods[at].end = day.agenda.now
+            }
+        }
+        for node in leaders
+        where !periods.contains(where: { $0.leader == node && $0.end == .infinity }) {
+            if !led.contains(node) { day.note("node \(node) leads") }
+            periods.append(Period(leader: node, loaded: day.admin.loaded, start: day.agenda.now))
+        }
     }
 
     func judge(_ outcomes: [String: [Backend.Item]]) {
@@ -56,16 +77,22 @@ final class WebhookOracle {
         }
     }
 
+    /// When one leader has had the time for a delivery, in periods that follow each other without a gap.
+    private func deadline(in periods: [Period], from decidedAt: Double) -> Double {
+        var since: [Int: (start: Double, end: Double)] = [:]
+        for period in periods {
+            let earlier = since[period.leader].flatMap { $0.end == period.start ? $0.start : nil }
+            let start = earlier ?? max(period.start, decidedAt)
+            if period.end - start > Self.deliverySeconds { return start + Self.deliverySeconds }
+            since[period.leader] = (start, period.end)
+        }
+        return .infinity
+    }
+
     private func judge(_ attempt: String, of flow: DayFlow, decidedAt: Double, for team: Team) {
-        // An outcome of a new flow waits for a leader that knows the flow.
-        let later = periods.filter {
-            $0.end >= decidedAt && (flow != .fresh || $0.settings.flows.contains(flow))
-        }
-        let lasting = later.first {
-            flow != .fresh || $0.end - max($0.start, decidedAt) > Self.deliverySeconds
-        }
-        let due = max(decidedAt, lasting?.start ?? 0) + Self.deliverySeconds
-        let choices = later.filter { $0.start <= due }.map { $0.settings.sends(flow, to: team) }
+        let later = periods.filter { $0.end >= decidedAt && $0.sends(flow, to: team) != nil }
+        let due = deadline(in: later, from: decidedAt)
+        let choices = later.filter { $0.start <= due }.compactMap { $0.sends(flow, to: team) }
         let arrival = arrivals[team]?[attempt]
         let detail =
             "\(attempt) of \(flow), decided at \(decidedAt) s, reached \(team) \(arrival.map { "at \($0) s" } ?? "never")"
