@@ -203,6 +203,19 @@ package struct Dialogue {
     /// Whether a gather's URL carries the count of silences, so that empty or unreadable entries cannot reset it.
     private var countsSilence: Bool { traits.postsSilence || flow.rules.countsEverySilence }
 
+    /// Tells the next node how a held entry ended, which decides whether a lone fraud digit reports.
+    ///
+    /// A node that the call moves to can ask the caller again. The queued copy of the entry still reports, so a victim
+    /// who hangs up on the way is heard.
+    private func terminatorMark(isMoving: Bool) -> String? {
+        guard flow.rules.toleratesPauses, flow.fraudKey != nil else { return nil }
+        return switch received.terminator {
+        case .given: StepQuery.pound
+        case .missing: isMoving ? StepQuery.timeout : nil
+        case .unknown: nil
+        }
+    }
+
     /// Tells a call to wait and send the request again, with the same key and meaning.
     ///
     /// What the URL said of the request it says again: a digits callback the step and the keyed digest of the digits,
@@ -232,9 +245,7 @@ package struct Dialogue {
             if let step = received.sequence { query.append(("step", "\(step)")) }
             query.append(("digest", Hex.string(digits)))
             if let shape = received.shape { query.append(("shape", "\(shape.rawValue)")) }
-            if flow.rules.toleratesPauses, flow.fraudKey != nil, received.terminator == .given {
-                query.append((StepQuery.pound, "1"))
-            }
+            if let mark = terminatorMark(isMoving: destination != nil) { query.append((mark, "1")) }
             if callback?.repeatsFraudKey == true { query.append((StepQuery.fraudKeys, "1")) }
         }
         // Without the attempt, one of its own URLs cannot be told from a target.

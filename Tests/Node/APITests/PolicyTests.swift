@@ -50,6 +50,37 @@ struct PolicyTests {
         }
     }
 
+    @Test(
+        "a fraud key without # at a node that is cut off is asked for again where the call moves to",
+        arguments: [false, true]
+    )
+    func loneKeyInMovedCall(hangsUp: Bool) throws {
+        try withCluster { cluster in
+            try cluster.replicas.elect(1)
+            try cluster.begin(
+                "va_1",
+                flow: "transfer",
+                #""variables":{"amount":"5 EUR","payee":"Shop"},"#
+            )
+            let phone = Phone(cluster, "va_1")
+            try phone.post()
+            cluster.replicas.cutOff(0)
+            cluster.replicas.run(for: .seconds(5))
+            let hold = try phone.post("?step=1", ["Digits": "9", "FinishedOnKey": ""])
+            let url = try #require(hold.redirect)
+            let next = try #require(cluster.document.nodes.first { url.hasPrefix($0.public) })
+            try #require(next.node != 1)
+            if !hangsUp {
+                let answer = try Phone(cluster, "va_1", at: next.node).post(Phone.query(of: url))
+                #expect(answer.text.contains("<Gather"), "\(answer.text)")
+            }
+            cluster.replicas.heal()
+            cluster.replicas.run(for: .seconds(10))
+            #expect(cluster.replicas.intake(at: 0) == 0)
+            #expect(try cluster.get("/v1/alerts", at: 2).text.contains("fraud_reported") == hangsUp)
+        }
+    }
+
     @Test("a waiting reader whose token was removed gets no outcome")
     func revokedReader() throws {
         try withCluster(nodes: 1) { cluster in

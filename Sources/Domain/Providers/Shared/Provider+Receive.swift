@@ -274,7 +274,7 @@ private struct CallbackReader {
             guard digest.count == 2 * SHA256.byteCount, poll == nil, let bytes = Hex.decode(digest)
             else { throw .malformed(field: "digest", detail: "not one that was handed out") }
             callback.digitsDigest = bytes
-            callback.terminator = query.count(StepQuery.pound) > 0 ? .given : .unknown
+            callback.terminator = StepQuery.terminator(in: query)
             callback.repeatsFraudKey =
                 query.count(StepQuery.fraudKeys) > 0 && context.rules.toleratesPauses
             callback.shape = try query.number("shape").flatMap {

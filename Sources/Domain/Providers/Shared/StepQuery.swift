@@ -1,4 +1,5 @@
 internal import HTTP
+internal import Verification
 
 /// The query of Verdict's own URLs, which says where in its dialogue a call is.
 enum StepQuery {
@@ -15,10 +16,11 @@ enum StepQuery {
     ///
     /// Its value is `1`, or `not` and the fraud key.
     static let pin = "verdict_pin"
-    /// What a held entry's digest does not tell: `#` ended it, and it is several fraud keys.
+    /// What a held entry's digest does not tell: `#` ended it, the timeout did, and it is several fraud keys.
     ///
     /// The token leaves them out, so that older nodes accept it; whoever has the URL can report fraud anyway.
     static let pound = "verdict_pound"
+    static let timeout = "verdict_timeout"
     static let fraudKeys = "verdict_fraud_keys"
     private static let names = [
         "step", "silent", "poll", "digest", "shape", "held", failed, call, agent, pin,
@@ -27,6 +29,12 @@ enum StepQuery {
     /// Platforms differ in whether they escape `*` before they sign a URL.
     static func pinMark(fraudKey: String) -> String {
         fraudKey == "*" ? "notstar" : "not\(fraudKey)"
+    }
+
+    /// How a held entry ended.
+    static func terminator(in query: Form) -> Terminator {
+        if query.count(pound) > 0 { return .given }
+        return query.count(timeout) > 0 ? .missing : .unknown
     }
 
     static func parse(_ request: Request) throws(CallbackError) -> Form {

@@ -42,6 +42,10 @@ final class DayWorld {
     var isDone: Bool { finishedLanes == current.count }
     var lacksNode: Bool { nodeEvents > 0 }
 
+    func isCutOff(_ node: Int) -> Bool {
+        cutOff.values.contains(node) && cluster.nodes[node]?.process.replica.canCommit != true
+    }
+
     func hadOutage(during span: ClosedRange<Double>) -> Bool {
         outages.contains { $0.overlaps(span) }
     }

@@ -266,6 +266,8 @@ final class Person {
                 "a fraud report raises an alert"
             )
         }
+        // A queued fraud digit reports, as the manual says, because it may be a victim's last keypress.
+        if habit == .slipsOnFraudDigit, call?.mayHaveQueuedEntry == true, hasMetOutage { return }
         expect(raised.isEmpty, "no honest person is reported or locked")
         guard habit.followsPrompts else {
             return expect(states != ["verified"], "nobody passes without an entry")
