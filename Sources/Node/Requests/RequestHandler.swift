@@ -110,7 +110,7 @@ package struct RequestHandler {
             !replica.isFullyUpgraded
                 && (replica.condition != .healthy || !replica.isWithoutQuorum(at: now))
         case .levelTooLow: !replica.isFullyUpgraded
-        case .configuration: replica.canCommit && replica.machine.state(of: attempt) == nil
+        case .configuration: replica.machine.state(of: attempt) == nil
         case .noFeedOrigin: true
         }
     }
