@@ -16,6 +16,8 @@ package struct ClusterFacts: Sendable {
         package var refusal: (reason: String, by: Int?)?
         package var release: (version: String, level: Int)?
         package var hasExpiredCertificate = false
+        /// The observer does not know which flows its webhooks list now.
+        package var isSilentAboutWebhooks = false
         package var differingSettings: [String] = []
         package var report = NodeReport()
 
@@ -35,6 +37,8 @@ package struct ClusterFacts: Sendable {
         /// Items that have failed a try.
         package var retries = 0
         package var awaitingReload = 0
+        /// So many items are kept that no new one is tried.
+        package var isCursorStopped = false
         package var deadLetters = 0
         package var lastError: String?
 

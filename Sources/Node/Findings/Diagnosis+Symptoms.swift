@@ -81,23 +81,29 @@ extension Diagnosis {
                 )
             )
         }
-        if let leader = cluster.leader, cluster.webhooks.contains(where: { $0.awaitingReload > 0 })
-        {
-            found.append(
-                Finding(
-                    .reloadNeeded,
-                    .warning,
-                    "node \(leader) leads, but lacks a flow that another node has used, so that flow's items wait for their webhooks",
-                    remedy:
-                        "copy the current files to node \(leader), and reload it; if the flow was retired, do that for the node that still has it",
-                    node: leader
-                )
-            )
-        }
+        if let finding = waitingItems(in: cluster) { found.append(finding) }
         return found
             + cluster.webhooks.flatMap { webhook in
                 findings(of: webhook, deliveries: sum { $0.deliveries[webhook.name] })
             }
+    }
+
+    private static func waitingItems(in cluster: ClusterFacts) -> Finding? {
+        let waiting = cluster.webhooks.filter { $0.awaitingReload > 0 }
+        guard let leader = cluster.leader, !waiting.isEmpty else { return nil }
+        var text =
+            "node \(leader) leads, but lacks a flow that another node has used, so that flow's items wait for their webhooks"
+        var remedy =
+            "copy the current files to node \(leader), and reload it; if the flow was retired, do that for the node that still has it"
+        if let silent = cluster.nodes.first(where: \.isSilentAboutWebhooks) {
+            text += "; node \(silent.number) has not said which flows its webhooks list"
+            remedy =
+                "start, reconnect or upgrade node \(silent.number); if items still wait, " + remedy
+        }
+        for webhook in waiting where webhook.isCursorStopped {
+            text += "; so many wait that webhook \(webhook.name) gets no new items"
+        }
+        return Finding(.reloadNeeded, .warning, text, remedy: remedy, node: leader)
     }
 
     private static func findings(of webhook: ClusterFacts.Webhook, deliveries: RecentResults)

@@ -95,8 +95,7 @@ package final class Node {
             configuration,
             budget,
             host: senders,
-            firstContext: senderContext + 1,
-            at: clocks.now
+            firstContext: senderContext + 1
         )
         checkers = Checkers(configuration.checkers, budget, host: senders)
         disputes = DisputeReporter(host.log, lastEntryAtStart: replica.raft.lastEntry)
@@ -124,7 +123,7 @@ package final class Node {
         secrets = fresh
         dialer.use(applied.dialing, fresh, budget)
         checkers.use(applied.checkers, budget)
-        webhooks.use(applied, budget, at: now)
+        webhooks.use(applied, budget)
         replica.share(webhooks: webhooks.announcements)
         replica.setBootstrap(isManual: applied.isBootstrapManual)
         administration.reload(applied)
@@ -180,7 +179,7 @@ package final class Node {
         if isSweep {
             updateLeaderPreference(&replica)
             bootstrapLog.observe(BootstrapWait(of: replica))
-            if !webhooks.endpoints.isEmpty { replica.share(webhooks: webhooks.announcements) }
+            replica.share(webhooks: webhooks.announcements)
         }
         steps.removeAll(keepingCapacity: true)
         for step in TurnStep.order(for: replica) {
@@ -224,7 +223,6 @@ package final class Node {
             if replica.turn(at: now, wall: wall) { needsTurn = true }
             let observations = replica.takeObservations()
             if !observations.isEmpty {
-                webhooks.note(observations)
                 reporter.note(observations, at: now, logTime: frontEnd.clocks.logTime(of: replica))
             }
             actions.append(

@@ -73,6 +73,27 @@ extension VirtualCluster {
         }
     }
 
+    /// Gives only these nodes' files the flow `fresh`, also in the webhook's list, and reloads them.
+    fileprivate func rollOutFreshFlow(to some: [Int]) throws {
+        try add(flows: "fresh: { kind: 'confirm' }", at: some)
+        try reload(some, replacing: "['app'", with: "['app', 'fresh'")
+    }
+
+    fileprivate func retireOTP(at some: [Int]) throws {
+        try reload(some, replacing: #"otp: { kind: "speak" },"#, with: "")
+    }
+
+    fileprivate func followers() throws -> [Int] {
+        let leader = try leader()
+        return numbers.filter { $0 != leader }
+    }
+
+    fileprivate func lead(_ node: Int) throws { try replicas.elect(node - 1) }
+
+    fileprivate func keepsNothing() throws -> Bool {
+        try webhooks().contains(#""retries":0,"dead_letters":0"#)
+    }
+
     fileprivate func webhooks() throws -> String { try get("/v1/webhooks", at: leader()).text }
 }
 
@@ -160,20 +181,121 @@ struct WebhookReloadTests {
         }
     }
 
-    @Test("another team's new flow delays nothing, even after a failure, and leaves nothing behind")
+    enum Disturbance: CaseIterable { case reread, restart, cut, secondEdit, rollback, witnessDown }
+
+    @Test("a new flow's outcomes arrive once a leader lists it", arguments: Disturbance.allCases)
+    func newFlow(after disturbance: Disturbance) throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            let leader = try cluster.leader()
+            let (witness, other) = try (cluster.followers()[0], cluster.followers()[1])
+            try cluster.rollOutFreshFlow(to: [witness])
+            try cluster.decide("early", flow: "fresh", at: witness)
+            try cluster.openMany(2, flow: "fresh", at: witness)
+            switch disturbance {
+            case .reread: try cluster.reload(leader)
+            case .restart: for node in cluster.numbers { try cluster.start(node) }
+            case .cut: cluster.replicas.cutOff(witness - 1)
+            case .secondEdit:
+                try cluster.add(flows: "later: { kind: 'confirm' }", at: [leader])
+                try cluster.reload(leader)
+            case .rollback:
+                let old = try cluster.text(of: cluster.configuration(of: other))
+                try cluster.rollOutFreshFlow(to: [other])
+                cluster.replicas.run(for: .seconds(1))
+                try cluster.edit(cluster.configuration(of: other)) { _ in old }
+                try cluster.reload(other)
+            case .witnessDown:
+                cluster.kill(witness)
+                for node in [leader, other] { try cluster.start(node) }
+            }
+            cluster.replicas.run(for: .seconds(15))
+            try cluster.rollOutFreshFlow(to: [leader, other])
+            cluster.replicas.heal()
+            #expect(cluster.posted().sorted() == ["early", "many_1", "many_2"])
+            #expect(try cluster.keepsNothing())
+        }
+    }
+
+    @Test("another team's new flow delays nothing, and leaves nothing behind")
     func otherTeam() throws {
         try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            try cluster.openMany(31_000, flow: "fresh", at: cluster.addFreshFlow(isListed: false))
+            cluster.replicas.run(for: .seconds(15))
+            try cluster.decide("own", flow: "app")
+            #expect(cluster.posted() == ["own"])
+            #expect(try cluster.keepsNothing())
+        }
+    }
+
+    @Test("another team's flow delays nothing while a node is down, even after a failure")
+    func silentMember() throws {
+        try withCluster(starts: false) { cluster in
             try cluster.start(webhook: "flows: ['app'], retry_schedule: [20]")
-            try cluster.openMany(10_400, flow: "fresh", at: cluster.addFreshFlow(isListed: false))
+            let leader = try cluster.leader()
+            let (silent, other) = try (cluster.followers()[0], cluster.followers()[1])
+            cluster.kill(silent)
+            try cluster.retireOTP(at: [leader])
+            try cluster.openMany(31_000, flow: "otp", at: other)
             cluster.replicas.run(for: .seconds(15))
             cluster.receiver.faults = [.init(failure: .status(400), count: 1)]
-            try cluster.decide("refused", flow: "app")
+            try cluster.decide("refused", flow: "app", at: leader)
             #expect(cluster.posted() == ["refused"])
-            try cluster.decide("own", flow: "app")
+            try cluster.decide("own", flow: "app", at: leader)
             #expect(cluster.posted() == ["refused", "own"])
-            for node in cluster.numbers { try cluster.reload(node) }
+            #expect(try cluster.log(leader).contains(/were passed over.* from=10000 peer=\d/))
+            let finding = try cluster.findings(at: other).first { $0.code == "reload_needed" }
+            #expect(finding?.text.contains("node \(silent) has not said") == true)
+            try cluster.start(silent)
             #expect(cluster.posted() == ["refused", "own", "refused"])
-            #expect(try cluster.webhooks().contains(#""retries":0,"dead_letters":0"#))
+            #expect(try cluster.keepsNothing())
+        }
+    }
+
+    @Test("a node without webhooks announces that, so nothing waits for it")
+    func tieBreaker() throws {
+        try withCluster(starts: false) { cluster in
+            let plain = try cluster.text(of: cluster.configuration(of: 3))
+            try cluster.start(webhook: "flows: ['app']")
+            try cluster.edit(cluster.configuration(of: 3)) { _ in plain }
+            try cluster.start(3)
+            try cluster.lead(1)
+            try cluster.retireOTP(at: [1])
+            try cluster.decide("retired", flow: "otp", at: 2)
+            #expect(cluster.posted().isEmpty)
+            #expect(try cluster.keepsNothing())
+        }
+    }
+
+    @Test("a member that is removed is awaited no longer")
+    func removedMember() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            try cluster.lead(1)
+            try cluster.rollOutFreshFlow(to: [3])
+            try cluster.decide("new", flow: "fresh", at: 3)
+            cluster.kill(3)
+            #expect(cluster.posted().isEmpty)
+            #expect(try !cluster.keepsNothing())
+            let token = cluster.document.tokens.operate
+            #expect(
+                try cluster.send("DELETE", "/v1/cluster/members/3", at: 1, token: token).status
+                    == 200
+            )
+            #expect(cluster.posted().isEmpty)
+            #expect(try cluster.keepsNothing())
+        }
+    }
+
+    @Test("the finding says when the webhook's own waiting items have stopped its cursor")
+    func stoppedCursor() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            try cluster.openMany(30_100, flow: "fresh", at: cluster.addFreshFlow(isListed: true))
+            cluster.replicas.run(for: .seconds(20))
+            let finding = try cluster.findings().first { $0.code == "reload_needed" }
+            #expect(finding?.text.contains("webhook crm gets no new items") == true)
         }
     }
 
@@ -182,11 +304,14 @@ struct WebhookReloadTests {
         try withCluster(starts: false) { cluster in
             try cluster.start(webhook: "flows: ['app']")
             let follower = try cluster.addFreshFlow(isListed: false)
+            let silent = try #require(cluster.followers().first { $0 != follower })
+            cluster.kill(silent)
             for number in 1...12 {
                 try cluster.decide("new_\(number)", flow: "fresh", at: follower)
             }
             #expect(cluster.posted().isEmpty)
             try cluster.operate("/v1/webhooks/crm/pause")
+            try cluster.start(silent)
             for node in cluster.numbers { try cluster.reload(node) }
             #expect(
                 try cluster.findings().map { "\($0.severity) \($0.code)" } == [
@@ -209,36 +334,88 @@ struct WebhookReloadTests {
         }
     }
 
-    @Test("a leader that reads its old files again keeps a waiting outcome as a dead letter")
-    func oldFilesAgain() throws {
+    @Test(
+        "another team's flow that is retired node by node leaves no finding",
+        arguments: [1, 31_000]
+    )
+    func retiredInTurn(attempts: Int) throws {
         try withCluster(starts: false) { cluster in
             try cluster.start(webhook: "flows: ['app']")
-            let leader = try cluster.leader()
-            let old = try cluster.settings(of: leader)
-            try cluster.decide("new", flow: "fresh", at: cluster.addFreshFlow(isListed: true))
+            let followers = try cluster.followers()
+            try cluster.retireOTP(at: [cluster.leader()])
+            try cluster.openMany(attempts, flow: "otp", at: followers[0])
+            try cluster.retireOTP(at: followers)
+            cluster.replicas.run(for: .seconds(15))
+            try cluster.decide("own", flow: "app")
+            #expect(cluster.posted() == ["own"])
+            #expect(try cluster.keepsNothing())
+            #expect(try !cluster.findings().contains { $0.code == "reload_needed" })
+        }
+    }
+
+    @Test("items that release 0.9.0 has stored as waiting are judged again")
+    func storedByEarlierRelease() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            try cluster.lead(1)
+            try cluster.operate("/v1/webhooks/crm/pause")
+            try cluster.rollOutFreshFlow(to: [2])
+            try cluster.decide("new", flow: "fresh", at: 2)
+            try cluster.decide("foreign", flow: "otp")
+            cluster.kill(3)
+            try cluster.operate("/v1/webhooks/crm/resume")
+            cluster.replicas.with(0) { replica in
+                guard let state = replica.machine.webhook("crm") else { return }
+                var progress = WebhookState.Progress(from: state)
+                let never = WallTime(milliseconds: 253_370_764_800_000)
+                progress.cursor = 2
+                progress.retries = [0, 1].map { .init(sequence: $0, tries: 0, dueAt: never) }
+                replica.propose(.progress(progress), of: "crm")
+            }
+            cluster.replicas.run(for: .milliseconds(200))
+            try #require(try cluster.webhooks().contains(#""retry_sequences":[0,1]"#))
+            for node in cluster.numbers { try cluster.start(node) }
+            try cluster.lead(1)
             #expect(cluster.posted().isEmpty)
-            try cluster.nodes[leader]?.reload(old, cluster.secrets())
-            #expect(cluster.posted().isEmpty)
-            #expect(try cluster.webhooks().contains(#""retries":0,"dead_letters":1"#))
-            try cluster.reload(leader)
-            try cluster.operate("/v1/webhooks/crm/replay")
+            #expect(try cluster.webhooks().contains(#""retry_sequences":[0]"#))
+            try cluster.rollOutFreshFlow(to: [1])
             #expect(cluster.posted() == ["new"])
         }
     }
 
-    @Test("thousands of another team's outcomes that turn out to be retired pause no webhook")
-    func manyRetired() throws {
+    @Test("no URL gets a flow that its own file does not list")
+    func movedWithNewFlows() throws {
         try withCluster(starts: false) { cluster in
             try cluster.start(webhook: "flows: ['app']")
-            let leader = try cluster.leader()
-            let old = try cluster.settings(of: leader)
-            try cluster.openMany(10_400, flow: "fresh", at: cluster.addFreshFlow(isListed: false))
-            cluster.replicas.run(for: .seconds(15))
-            try cluster.nodes[leader]?.reload(old, cluster.secrets())
+            cluster.service(port: 3).answer(200)
+            try cluster.lead(1)
+            try cluster.add(flows: "fresh: { kind: 'confirm' }", at: [2])
+            try cluster.edit(cluster.configuration(of: 2)) {
+                $0.replacing("['app']", with: "['fresh']")
+            }
+            try cluster.reload([2], replacing: ":2/hook", with: ":3/hook")
+            try cluster.decide("new", flow: "fresh", at: 2)
+            try cluster.decide("old", flow: "app", at: 2)
+            // Another node with outdated files leads in between.
+            try cluster.lead(3)
+            #expect(Set(cluster.posted()) == ["old"])
+            try cluster.lead(2)
+            try cluster.decide("withdrawn", flow: "app", at: 3)
+            #expect(cluster.posted(to: 3) == ["new"])
+            #expect(Set(cluster.posted()) == ["old"])
+        }
+    }
+
+    @Test("a webhook gains an existing flow from the leader's reload on")
+    func widened() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            try cluster.reload(cluster.followers(), replacing: "['app']", with: "['app', 'otp']")
+            try cluster.decide("before", flow: "otp")
             #expect(cluster.posted().isEmpty)
-            try cluster.decide("own", flow: "app")
-            #expect(cluster.posted() == ["own"])
-            #expect(try cluster.webhooks().contains(#""retries":5400,"dead_letters":5000"#))
+            try cluster.reload([cluster.leader()], replacing: "['app']", with: "['app', 'otp']")
+            try cluster.decide("after", flow: "otp")
+            #expect(cluster.posted() == ["after"])
         }
     }
 

@@ -28,6 +28,8 @@ extension ClusterFacts {
         nodes = body.nodes.map { member in
             var node = Node(member, seenBy: body.node, at: own.frontEnd.clocks.cluster)
             let peer = replica.peerStates.first { $0.node.number == member.node }
+            node.isSilentAboutWebhooks =
+                peer?.isSilentAboutWebhooks(at: own.frontEnd.clocks.now) == true
             if member.node == body.node {
                 node.report = own.reporter.report(process, of: own, replica)
             } else if member.isReachable, let bytes = peer?.diagnostics {
@@ -87,6 +89,7 @@ extension ClusterFacts.Webhook {
         self.init(name: status.settings.name)
         isPaused = status.state?.isPaused == true
         lag = status.lag
+        isCursorStopped = status.state?.isCursorStopped == true
         backlogAges = endpoint.backlogTimes.map {
             clocks.log.back(byMilliseconds: $0.milliseconds).milliseconds
         }

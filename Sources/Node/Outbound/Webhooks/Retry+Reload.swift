@@ -9,3 +9,11 @@ extension WebhookState.Retry {
 
     package var awaitsReload: Bool { dueAt == Self.never }
 }
+
+extension WebhookState {
+    /// The items that wait for a leader that knows their flow; none of them has failed.
+    package var waitingCount: Int { retries.count(where: \.awaitsReload) }
+
+    /// Whether so many items are kept that no new one is tried.
+    package var isCursorStopped: Bool { retries.count >= WebhookDispatcher.maxKeptItems }
+}

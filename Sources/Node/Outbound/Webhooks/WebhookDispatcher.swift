@@ -35,8 +35,12 @@ package struct WebhookDispatcher {
         case gone
     }
 
-    /// What the leader's settings say of an item; no other node's count.
-    private enum Choice { case send, passOver, awaitReload, deadLetter }
+    /// Items that were passed over, although a silent member may list their flow.
+    struct UnkeptItems {
+        let firstSequence: UInt64
+        let silentMember: NodeID
+        var items: UInt64 = 0
+    }
 
     /// Bounds the replicated state: with so many retries pending, a new item that fails holds the next for a minute.
     package static let maxRetries = 10_000
@@ -47,7 +51,9 @@ package struct WebhookDispatcher {
     private static let commitItems: UInt64 = 1024
     private static let maxRetryAfterSeconds: UInt64 = 86_400
     /// With so many retries, including those that await a reload, the cursor stops.
-    private static let maxKeptItems = 3 * maxRetries
+    static let maxKeptItems = 3 * maxRetries
+    /// With so many waiting items, a silent member makes no further one wait, so another team's flow never stops the cursor.
+    private static let maxItemsForSilentMember = 10_000
     /// Bounds a turn in which thousands of retries are due, but none is sent.
     private static let maxRetriesPerTurn = 256
 
@@ -63,6 +69,7 @@ package struct WebhookDispatcher {
     private var lastID: UInt64 = 0
     /// Nil unless this node leads.
     private var session: Session?
+    private var unkept: UnkeptItems?
 
     /// The leader's view, which is ahead of the committed state.
     private struct Session {
@@ -89,8 +96,8 @@ package struct WebhookDispatcher {
         /// Set while the last first try has failed.
         var probeAt: Instant?
         var isGone = false
-        /// Names the settings by which items were last chosen.
-        var settingsReadAt: Instant?
+        /// By which the waiting items were last judged.
+        var routing: WebhookRouting?
 
         var allowance: Int {
             max(0, min(pace.allowance(at: clock.now), requests.size - inFlight.count))
@@ -101,22 +108,13 @@ package struct WebhookDispatcher {
             requests.answered(sentAt: sentAt, inFlight: inFlight.count + 1, at: now)
         }
 
-        /// Makes the items that await a reload due, once for each leader and each reading of its settings.
-        mutating func follow(settingsReadAt time: Instant) {
-            guard exchange(&settingsReadAt, with: time) != time else { return }
+        /// Makes the waiting items due if they may be judged differently now.
+        mutating func follow(_ current: WebhookRouting) {
+            guard exchange(&routing, with: current) != current else { return }
             for at in state.retries.indices where state.retries[at].awaitsReload {
                 state.retries[at].dueAt.milliseconds = 0
                 nextRetryAt.milliseconds = 0
             }
-        }
-
-        mutating func giveUp(onUnknownFlowOf sequence: UInt64) {
-            state.deadLetters.append(sequence)
-            state.lastFailure = WebhookState.Failure(
-                reason:
-                    "the leader's settings lack the flow of item \(sequence); add the flow and replay, or discard",
-                at: WallTime(milliseconds: clock.log)
-            )
         }
 
         mutating func schedule(_ sequence: UInt64, tries: UInt32 = 0, at due: UInt64) {
@@ -165,14 +163,14 @@ package struct WebhookDispatcher {
 
     /// Call it before each turn of the replica, and a few times a second at least.
     ///
-    /// If the receiver `isUnreachable` and another voter is about to take over, the items keep their tries for that one.
+    /// `definedFlows` are all flows of this node's settings. If the receiver `isUnreachable` and another voter is about to take over, the items keep their tries for that one.
     ///
     /// - Returns: the requests to send; each needs one `finish`.
     package mutating func turn(
         _ replica: inout ReplicaNode,
         at now: Instant,
         wall: WallTime,
-        flows: KnownFlows = KnownFlows(),
+        definedFlows: Set<String> = [],
         isUnreachable: Bool = false
     )
         -> [Delivery]
@@ -191,13 +189,17 @@ package struct WebhookDispatcher {
         if isUnreachable { current.pace.noteOutage() }
         var deliveries: [Delivery] = []
         if !committed.isPaused, !current.isGone, !(isUnreachable && replica.isOutranked) {
-            current.follow(settingsReadAt: flows.readAt)
             let end = min(committed.cursor + window, replica.machine.feed(stream).count)
-            if current.lastWasRetry {
-                sendNew(&current, &replica, flows, now, upTo: end, into: &deliveries)
+            if current.next < end || !current.state.retries.isEmpty {
+                current.follow(
+                    WebhookRouting(name, filter, definedFlows: definedFlows, replica, at: now)
+                )
             }
-            sendRetries(&current, &replica, flows, now, time, into: &deliveries)
-            sendNew(&current, &replica, flows, now, upTo: end, into: &deliveries)
+            if current.lastWasRetry {
+                sendNew(&current, &replica, now, upTo: end, into: &deliveries)
+            }
+            sendRetries(&current, &replica, now, time, into: &deliveries)
+            sendNew(&current, &replica, now, upTo: end, into: &deliveries)
             let hasWork =
                 current.next < end || current.nextRetryAt.milliseconds <= time.milliseconds
             if hasWork, current.allowance == 0 {
@@ -209,6 +211,11 @@ package struct WebhookDispatcher {
         session = current
         return deliveries
     }
+
+    /// Those since the last call.
+    mutating func takeUnkeptItems() -> UnkeptItems? { unkept.take() }
+
+    var hasUnkeptItems: Bool { unkept != nil }
 
     /// Records how a try ended; one from before a change of leader or an operator's action is ignored.
     package mutating func finish(_ id: UInt64, _ outcome: Outcome, at now: Instant) {
@@ -294,14 +301,13 @@ package struct WebhookDispatcher {
     private mutating func sendRetries(
         _ session: inout Session,
         _ replica: inout ReplicaNode,
-        _ flows: KnownFlows,
         _ now: Instant,
         _ time: WallTime,
         into deliveries: inout [Delivery]
     ) {
-        guard session.nextRetryAt.milliseconds <= time.milliseconds, session.allowance > 0 else {
-            return
-        }
+        guard session.nextRetryAt.milliseconds <= time.milliseconds, session.allowance > 0,
+            let routing = session.routing
+        else { return }
         var next = UInt64.max
         var examined = 0
         var dropped: Set<UInt64> = []
@@ -319,14 +325,15 @@ package struct WebhookDispatcher {
                 let items = pages.items(in: retry.sequence..<retry.sequence + 1, &replica, at: now)
             else { return }
             // The endpoint may have lost the item's flow since its first try.
-            let choice = items.first.map { choose($0, isWaiting: retry.tries == 0, flows, session) }
-            switch choice {
+            switch items.first.map(routing.choice) {
             case .send: deliveries.append(begin(items[0], isRetry: true, &session))
-            case .awaitReload: session.state.retries[place].dueAt = WebhookState.Retry.never
-            case .passOver, .deadLetter, nil:
+            case .awaitReload, .awaitAnnouncement:
+                session.state.retries[place].dueAt = WebhookState.Retry.never
+                // After a rollback, release 0.9.0 keeps only an untried item of a flow that it lacks.
+                session.state.retries[place].tries = 0
+            case .passOver, nil:
                 dropped.insert(retry.sequence)
                 session.freeTries[retry.sequence] = nil
-                if choice == .deadLetter { session.giveUp(onUnknownFlowOf: retry.sequence) }
                 if items.isEmpty { session.state.skipped += 1 }
             }
         }
@@ -336,16 +343,17 @@ package struct WebhookDispatcher {
     private mutating func sendNew(
         _ session: inout Session,
         _ replica: inout ReplicaNode,
-        _ flows: KnownFlows,
         _ now: Instant,
         upTo end: UInt64,
         into deliveries: inout [Delivery]
     ) {
+        guard session.next < end, let routing = session.routing else { return }
         let feed = replica.machine.feed(stream)
-        while session.next < end, session.state.retries.count < Self.maxKeptItems {
+        var waiting = session.state.waitingCount
+        while session.next < end, !session.state.isCursorStopped {
             var capacity = session.allowance
             if let probeAt = session.probeAt,
-                session.state.retries.count(where: { !$0.awaitsReload }) >= Self.maxRetries
+                session.state.retries.count - waiting >= Self.maxRetries
             {
                 let isProbing = session.inFlight.contains { !$0.isRetry }
                 capacity = probeAt <= now && !isProbing ? min(capacity, 1) : 0
@@ -363,30 +371,18 @@ package struct WebhookDispatcher {
                 {
                     continue
                 }
-                switch choose(item, isWaiting: false, flows, session) {
+                switch routing.choice(for: item) {
                 case .send: deliveries.append(begin(item, isRetry: false, &session))
-                case .awaitReload:
+                case .awaitAnnouncement(let member) where waiting >= Self.maxItemsForSilentMember:
+                    unkept =
+                        unkept ?? UnkeptItems(firstSequence: item.sequence, silentMember: member)
+                    unkept?.items += 1
+                case .awaitReload, .awaitAnnouncement:
                     session.schedule(item.sequence, at: WebhookState.Retry.never.milliseconds)
-                case .passOver, .deadLetter: break
+                    waiting += 1
+                case .passOver: break
                 }
             }
-        }
-    }
-
-    private func choose(_ item: FeedItem, isWaiting: Bool, _ flows: KnownFlows, _ session: Session)
-        -> Choice
-    {
-        if filter.allows(item) { return .send }
-        guard filter.allowsState(of: item) else { return .passOver }
-        switch flows.status(of: item.flow, at: session.clock) {
-        case .defined: return .passOver
-        case .newer: return .awaitReload
-        case .retired:
-            guard isWaiting else { return .passOver }
-            // The leader may only have read its old files again, so an operator decides. But too many dead letters
-            // would pause the endpoint.
-            return session.state.deadLetters.count < WebhookState.maxDeadLetters / 2
-                ? .deadLetter : .awaitReload
         }
     }
 

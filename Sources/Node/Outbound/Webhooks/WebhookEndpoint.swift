@@ -31,6 +31,7 @@ package final class WebhookEndpoint {
     /// The majority's time in this iteration, because receivers refuse a timestamp that is minutes off.
     private var time: WallTime?
     private var failureLines = LineLimit(perSecond: 1)
+    private var unkeptLines = LineLimit(perSecond: 1)
 
     init(
         _ settings: WebhookSettings,
@@ -84,8 +85,12 @@ package final class WebhookEndpoint {
         client.expire(at: .distantFuture)
     }
 
-    func dispatch(_ replica: inout ReplicaNode, flows: KnownFlows, at now: Instant, wall: WallTime)
-    {
+    func dispatch(
+        _ replica: inout ReplicaNode,
+        definedFlows: Set<String>,
+        at now: Instant,
+        wall: WallTime
+    ) {
         var current: Epoch?
         if let state = replica.machine.webhook(dispatcher.name) {
             if replica.isServing { backlog.scan(beyond: state, &replica, at: now) }
@@ -118,10 +123,11 @@ package final class WebhookEndpoint {
             &replica,
             at: now,
             wall: wall,
-            flows: flows,
+            definedFlows: definedFlows,
             isUnreachable: client.reachability.isUnreachable
         )
         if !queue.isEmpty { feedOrigin = replica.machine.feed.originText(cluster: cluster) }
+        warnOfUnkeptItems(at: now)
     }
 
     /// - Returns: whether work is left that no event will announce.
@@ -144,6 +150,21 @@ package final class WebhookEndpoint {
             if host.stopwatch() >= end { return true }
         }
         return client.hasResults
+    }
+
+    private func warnOfUnkeptItems(at now: Instant) {
+        guard dispatcher.hasUnkeptItems, unkeptLines.allows(at: now),
+            let unkept = dispatcher.takeUnkeptItems()
+        else { return }
+        host.log.warning(
+            "webhook",
+            "too many items wait for a silent member, so items of flows that this node lacks were passed over; if that member lists them, send them with verdict webhook replay --from",
+            [
+                "webhook": .text(settings.name), "items": .count(unkept.items),
+                "from": .count(unkept.firstSequence),
+                "peer": .number(Int64(unkept.silentMember.number)),
+            ]
+        )
     }
 
     private func record(_ outcome: WebhookDispatcher.Outcome, at now: Instant) {

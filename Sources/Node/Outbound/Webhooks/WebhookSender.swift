@@ -11,7 +11,7 @@ package final class WebhookSender {
     package private(set) var endpoints: [WebhookEndpoint] = []
     private let host: SenderHost
     private var nextContext: UInt64
-    private var flows = KnownFlows()
+    private var definedFlows: Set<String> = []
     private var services: ServiceGroup
     /// The number of items that the dispatchers have seen.
     private var dispatchedCount: UInt64 = 0
@@ -21,22 +21,17 @@ package final class WebhookSender {
         _ configuration: NodeConfiguration,
         _ connections: ConnectionBudget,
         host: SenderHost,
-        firstContext: UInt64,
-        at now: Instant
+        firstContext: UInt64
     ) {
         services = ServiceGroup(.receivers, log: host.log)
         self.host = host
         nextContext = firstContext
-        use(configuration, connections, at: now)
+        use(configuration, connections)
     }
 
     /// An endpoint whose settings are unchanged keeps its connections and its pace.
-    package func use(
-        _ configuration: NodeConfiguration,
-        _ connections: ConnectionBudget,
-        at now: Instant
-    ) {
-        flows = KnownFlows(configuration, readAt: now)
+    package func use(_ configuration: NodeConfiguration, _ connections: ConnectionBudget) {
+        definedFlows = Set((configuration.flows + [CarrierTestFlow.settings]).map(\.name))
         let running = endpoints
         for endpoint in running where !configuration.webhooks.contains(endpoint.settings) {
             endpoint.close()
@@ -69,20 +64,15 @@ package final class WebhookSender {
         }
     }
 
-    /// Takes what the replica has applied, in any role.
-    package func note(_ observations: [Observation]) {
-        if !endpoints.isEmpty { flows.note(observations) }
-    }
-
     /// When an endpoint's rate allows its next request.
     package var deadline: Instant { endpoints.reduce(.distantFuture) { min($0, $1.deadline) } }
 
     /// Call it between applying entries and the replica's turn, which sends the dispatchers' proposals.
     package func dispatch(_ replica: inout ReplicaNode, at now: Instant, wall: WallTime) {
         dispatchedCount = replica.machine.itemCount
-        // The node takes these only after the replica's turn.
-        note(replica.machine.observations ?? [])
-        for endpoint in endpoints { endpoint.dispatch(&replica, flows: flows, at: now, wall: wall) }
+        for endpoint in endpoints {
+            endpoint.dispatch(&replica, definedFlows: definedFlows, at: now, wall: wall)
+        }
     }
 
     /// Call it a few times a second, in any role.

@@ -64,6 +64,7 @@ struct PeerSet {
         guard let i = index(of: node) else { return false }
         all[i].isConnected = true
         all[i].connectedAt = now
+        all[i].hasAnnouncedWebhooks = false
         all[i].lastHeardAt = now
         return true
     }
@@ -139,6 +140,12 @@ struct PeerSet {
 
     mutating func received(_ details: NodeDetails, from node: NodeID) {
         if let i = index(of: node) { all[i].details = details }
+    }
+
+    mutating func received(_ webhooks: [WebhookAnnouncement], from node: NodeID) {
+        guard let i = index(of: node) else { return }
+        all[i].webhooks = webhooks
+        all[i].hasAnnouncedWebhooks = true
     }
 
     mutating func received(diagnostics: [UInt8], from node: NodeID) {

@@ -43,12 +43,22 @@ package struct PeerState: Hashable, Sendable {
     /// Its last report on each kind of service.
     package internal(set) var services: [ServiceReport.Kind: ServiceReport] = [:]
 
+    /// Its last announcement, on this link or an earlier one.
+    package internal(set) var webhooks: [WebhookAnnouncement] = []
+    /// Whether that came on this link, so that its process cannot have other settings.
+    var hasAnnouncedWebhooks = false
+
     /// Set while it is being removed.
     var departure: DepartureStage?
 
     /// What it has announced since this link came up; an earlier announcement may be another process's.
     var announcedLevel: FeatureLevel? {
         isConnected && reportedAt >= connectedAt ? release?.level : nil
+    }
+
+    /// Whether `webhooks` may be outdated; a link that is silent counts as lost.
+    package func isSilentAboutWebhooks(at now: Instant) -> Bool {
+        !hasAnnouncedWebhooks || !isReachable(at: now)
     }
 
     package var vitals: NodeVitals? { report.flatMap(NodeVitals.init(reportedIn:)) }

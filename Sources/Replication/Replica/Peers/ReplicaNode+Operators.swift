@@ -32,7 +32,7 @@ extension ReplicaNode {
         }
     }
 
-    /// Announces this node's webhooks, so that whichever node leads registers them.
+    /// Announces this node's webhooks, so that whichever node leads registers them and keeps their flows' items.
     package mutating func share(webhooks: [WebhookAnnouncement]) {
         configuration.state.add(webhooks: webhooks.map(\.name))
         broadcast(.webhooks(webhooks), fromLevel: .eight)

@@ -133,7 +133,9 @@ extension ReplicaNode {
         case .details(let details): peers.received(details, from: peer)
         case .services(let report): peers.received(report, from: peer)
         case .diagnostics(let bytes): peers.received(diagnostics: bytes, from: peer)
-        case .webhooks(let webhooks): configuration.state.add(webhooks: webhooks.map(\.name))
+        case .webhooks(let webhooks):
+            configuration.state.add(webhooks: webhooks.map(\.name))
+            peers.received(webhooks, from: peer)
         case .cosignRequest(let size): notary.received(requestFor: size, from: peer)
         case .cosignature(let signature): notary.received(signature, from: peer, machine)
         case .membership(let membership): learn(committed: membership, at: now)

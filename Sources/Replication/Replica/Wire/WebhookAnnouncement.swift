@@ -4,15 +4,15 @@ package import Verification
 
 /// What one node's settings say of a webhook.
 ///
-/// This release reads only the name. During an upgrade, a leader of release 0.8.0 also reads the states and flows: it
+/// This release reads the name and the flows. During an upgrade, a leader of release 0.8.0 also reads the states: it
 /// drops an outcome that it has postponed for a peer as soon as that peer no longer lists it.
 package struct WebhookAnnouncement: Hashable, Sendable {
     private static let maxNameBytes = 256
 
     /// That of the webhook's replicated state.
-    let name: String
+    package let name: String
     private let states: Set<AttemptState>
-    private let flows: FlowFilter
+    package let flows: FlowFilter
 
     package init(name: String, states: Set<AttemptState>, flows: FlowFilter) {
         self.name = name

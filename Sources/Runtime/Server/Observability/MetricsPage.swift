@@ -340,7 +340,7 @@ struct MetricsPage {
         }
         gauge("verdict_webhook_lag", "Feed items not yet tried or filtered out.", \.lag)
         gauge("verdict_webhook_retries", "Failed deliveries that will be tried again.") {
-            $0.state?.retries.count ?? 0
+            $0.state.map { $0.retries.count - $0.waitingCount } ?? 0
         }
         gauge("verdict_webhook_dead_letters", "Deliveries that failed their last retry.") {
             $0.state?.deadLetters.count ?? 0

@@ -95,7 +95,7 @@ final class Backend {
                 try send(request, to: nodes) { [unowned self] in
                     day.expect(
                         $0.body == first.body,
-                        "a retry gets the same bytes",
+                        .sameBytes,
                         "\(path): \(first.text), then \($0.text)"
                     )
                 }

@@ -40,7 +40,7 @@ final class Day {
         world.start()
         let isOver = { [self] in traffic.isOver && admin.isDone && world.isDone }
         try agenda.run(for: Self.longestSeconds, orUntil: isOver)
-        expect(isOver(), "the manual's steps end", "somebody still waits")
+        expect(isOver(), .stepsEnd, "somebody still waits")
         try agenda.run(for: DayFlow.expirySeconds)
         try admin.tidyUp()
         try agenda.run(for: 2 * WebhookOracle.deliverySeconds)
@@ -57,9 +57,9 @@ final class Day {
 
     func count(_ draw: some Any) { drawn.insert("\(draw)") }
 
-    func expect(_ holds: Bool, _ promise: String, _ detail: @autoclosure () -> String) {
+    func expect(_ holds: Bool, _ promise: DayPromise, _ detail: @autoclosure () -> String) {
         guard !holds else { return }
-        let heading = "BROKEN \"\(promise)\""
+        let heading = "BROKEN \"\(promise.rawValue)\""
         guard violations.count(where: { $0.hasPrefix(heading) }) < Self.maxViolationsPerPromise
         else { return }
         violations.append("\(heading) at \(time): \(detail())")

@@ -107,7 +107,7 @@ final class DayOperator {
             }
             day.expect(
                 response.status < 400,
-                "an operator's request works",
+                .operatorsRequestWorks,
                 "\(path): \(response.text)"
             )
         }

@@ -1,5 +1,6 @@
 @testable import TestSupport
 import HTTP
+import Replica
 
 /// Draws what happens to nodes, links and services; on some days two events overlap.
 final class DayWorld {

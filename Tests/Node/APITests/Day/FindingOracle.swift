@@ -76,9 +76,9 @@ final class FindingOracle {
         guard finding.severity != .note, !hasCause, !isRemembered,
             reported.insert(finding.code + severity).inserted
         else { return }
-        let promise =
+        let promise: DayPromise =
             finding.severity == .critical
-            ? "critical means that callers or backends fail now" : "a warning ends with its cause"
+            ? .criticalIsReal : .warningEnds
         day.expect(false, promise, "\(finding.code) at node \(node): \(finding.text)")
     }
 }

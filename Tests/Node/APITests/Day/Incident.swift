@@ -38,7 +38,7 @@ enum Incident: CaseIterable {
         try day.agenda.run(for: 2 * Self.phaseSeconds, orUntil: isReported)
         day.expect(
             isReported(),
-            "whatever keeps failing is critical",
+            .failureIsCritical,
             "\(self): \(day.findings.latest.mapValues { $0.map(\.code) })"
         )
     }

@@ -74,7 +74,7 @@ final class Person {
                 isRefused = true
                 return day.expect(
                     !day.traffic.isOrdinary || day.admin.hasRetired(flow),
-                    "an open succeeds",
+                    .openSucceeds,
                     "\(attempt): \(response.text)"
                 )
             }
@@ -114,7 +114,7 @@ final class Person {
     /// The carrier has accepted a dial with these fields.
     func ring(_ dial: [String: String]) {
         rings += 1
-        day.expect(rings == 1, "no phone rings twice unasked", attempt)
+        day.expect(rings == 1, .oneRing, attempt)
         guard rings == 1 else { return }
         begin(
             at: dial["Url"] ?? "",
@@ -215,7 +215,7 @@ final class Person {
                 let hasPassed = response.text.contains(#""call_verified":true"#)
                 day.expect(
                     habit.isVictim || hasPassed == (entry == code) || !hasPassed && hasMetOutage,
-                    "a page lets in whoever types the right code",
+                    .pageLetsIn,
                     "\(attempt): \(response.text)"
                 )
                 type(Array(entries.dropFirst()))
@@ -252,34 +252,34 @@ final class Person {
     func judge(outcomes: [String: [Backend.Item]], alerts: [String: [Backend.Item]]) {
         let states = outcomes[attempt]?.compactMap(\.state) ?? []
         let raised = alerts[attempt]?.compactMap(\.type) ?? []
-        func expect(_ holds: Bool, _ promise: String) {
+        func expect(_ holds: Bool, _ promise: DayPromise) {
             let story =
                 ["\(attempt) in \(flow) \(habit): \(states), alerts \(raised)"]
                 + (call?.transcript ?? [holds ? "" : timeline])
             day.expect(holds, promise, story.joined(separator: "\n    "))
         }
-        expect(states.count == 1 || isRefused && states.isEmpty, "each attempt has one outcome")
+        expect(states.count == 1 || isRefused && states.isEmpty, .oneOutcome)
         guard !isRefused else { return }
         guard !habit.isVictim else {
             return expect(
                 raised.contains("fraud_reported") || hasMetOutage && !isReportAcknowledged,
-                "a fraud report raises an alert"
+                .reportRaisesAlert
             )
         }
         // A queued fraud digit reports, as the manual says, because it may be a victim's last keypress.
         if habit == .slipsOnFraudDigit, call?.mayHaveQueuedEntry == true, hasMetOutage { return }
-        expect(raised.isEmpty, "no honest person is reported or locked")
+        expect(raised.isEmpty, .honestPersonIsFree)
         guard habit.followsPrompts else {
-            return expect(states != ["verified"], "nobody passes without an entry")
+            return expect(states != ["verified"], .nobodyPassesUnasked)
         }
         guard !hasMetOutage else { return }
         expect(
             states == ["verified"] && (flow == .otp || call?.hasReachedTarget == true),
-            "whoever follows the prompts passes"
+            .followerPasses
         )
         expect(
             rightEntries <= 1 || call?.wasMoved == true,
-            "an entry is typed once, unless the call has moved"
+            .typedOnce
         )
     }
 }

@@ -137,7 +137,7 @@ final class PlatformCall {
                 guard let response, response.status != 503, !response.isHold else { return }
                 day.expect(
                     response.body == first.body,
-                    "a retry gets the same bytes",
+                    .sameBytes,
                     "\(attempt) \(url): \(first.text), then \(response.text)"
                 )
             }

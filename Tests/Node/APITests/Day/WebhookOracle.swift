@@ -68,7 +68,7 @@ final class WebhookOracle {
             guard let flow = DayFlow(rawValue: outcome.flow),
                 let date = outcome.decided_at.flatMap({ RFC3339.parse($0) })
             else {
-                return day.expect(false, "an outcome has its flow and time", "\(outcome)")
+                return day.expect(false, .oneOutcome, "\(outcome)")
             }
             let decidedAt = Double(date - Cluster.startOfTime) / 1000
             for team in Team.allCases {
@@ -99,13 +99,13 @@ final class WebhookOracle {
         if !choices.contains(true) {
             day.expect(
                 arrival == nil,
-                "a webhook gets nothing that the leader's settings withhold",
+                .webhookWithholds,
                 detail
             )
         } else if !choices.contains(false) {
             day.expect(
                 arrival ?? .infinity <= due,
-                "a webhook promptly gets what the leader's settings allow",
+                .webhookDelivers,
                 detail
             )
         }

@@ -1,0 +1,46 @@
+import Raft
+import Replica
+import Verification
+
+/// Decides whether the leader sends an item to one webhook, while the nodes' settings may differ.
+///
+/// The leader's settings decide every flow that they list or define. Any other flow is either newer than those
+/// settings or retired, and only the other members' announcements tell which.
+struct WebhookRouting: Equatable {
+    enum Choice: Equatable {
+        case send, passOver
+        /// A member lists the item's flow, so the item waits for a leader that does too.
+        case awaitReload
+        /// No member is known to list the flow, but this one may.
+        case awaitAnnouncement(from: NodeID)
+    }
+
+    private let filter: WebhookFilter
+    private let definedFlows: Set<String>
+    /// What each member last announced for this webhook.
+    private let announcedFlows: [FlowFilter]
+    private let silentMember: NodeID?
+
+    /// `name` is that of the webhook's replicated state.
+    init(
+        _ name: String,
+        _ filter: WebhookFilter,
+        definedFlows: Set<String>,
+        _ replica: borrowing ReplicaNode,
+        at now: Instant
+    ) {
+        self.filter = filter
+        self.definedFlows = definedFlows
+        // A webhook without a limit lists every flow.
+        let peers = filter.flows.isLimited ? replica.peerStates : []
+        announcedFlows = peers.flatMap(\.webhooks).filter { $0.name == name }.map(\.flows)
+        silentMember = peers.first { $0.isSilentAboutWebhooks(at: now) }?.node
+    }
+
+    func choice(for item: FeedItem) -> Choice {
+        if filter.allows(item) { return .send }
+        if filter.flows.allows(item.flow) || definedFlows.contains(item.flow) { return .passOver }
+        if announcedFlows.contains(where: { $0.allows(item.flow) }) { return .awaitReload }
+        return silentMember.map { .awaitAnnouncement(from: $0) } ?? .passOver
+    }
+}

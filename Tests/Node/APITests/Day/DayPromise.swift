@@ -1,0 +1,20 @@
+/// What the oracles of a day check; `Tests/mutants` requires a mutant and a pinned day for each.
+enum DayPromise: String {
+    case stepsEnd = "the manual's steps end"
+    case operatorsRequestWorks = "an operator's request works"
+    case criticalIsReal = "critical means that callers or backends fail now"
+    case warningEnds = "a warning ends with its cause"
+    case failureIsCritical = "whatever keeps failing is critical"
+    case openSucceeds = "an open succeeds"
+    case sameBytes = "a retry gets the same bytes"
+    case oneRing = "no phone rings twice unasked"
+    case oneOutcome = "each attempt has one outcome"
+    case reportRaisesAlert = "a fraud report raises an alert"
+    case honestPersonIsFree = "no honest person is reported or locked"
+    case nobodyPassesUnasked = "nobody passes without an entry"
+    case followerPasses = "whoever follows the prompts passes"
+    case typedOnce = "an entry is typed once, unless the call has moved"
+    case pageLetsIn = "a page lets in whoever types the right code"
+    case webhookWithholds = "a webhook gets nothing that the leader's settings withhold"
+    case webhookDelivers = "a webhook promptly gets what the leader's settings allow"
+}
