@@ -281,6 +281,43 @@ struct MembershipTests {
         }
     }
 
+    @Test("a founder of a second cluster stays out, whatever its fellow founders say")
+    func secondClusterStaysOut() throws {
+        let cluster = try Cluster(hasDirectories: true)
+        try cluster.elect(0)
+        let sibling = try #require(cluster.look(1) { $0.greeting } ?? nil)
+        // Two later members of the first cluster greet this node.
+        var real = sibling
+        real.members = (1...5).map {
+            MemberTag(
+                node: NodeID($0),
+                directory: DirectoryID(high: 9, low: UInt64($0)),
+                admittedAt: .zero
+            )
+        }
+        real.membership = Membership(
+            (1...5).map { Member(NodeID($0), isVoter: true) },
+            index: LogIndex(90)
+        )
+        cluster.with(0) { replica in
+            for witness in [NodeID(4), NodeID(5)] {
+                _ = replica.refusal(
+                    of: real,
+                    from: witness,
+                    run: 1,
+                    isRunning: false,
+                    at: cluster.now
+                )
+            }
+            replica.received(
+                .members(sibling.members, isFormed: true),
+                from: NodeID(2),
+                at: cluster.now
+            )
+        }
+        cluster.expectExcluded(0, "second cluster")
+    }
+
     @Test("an only voter that is rolled back in place is excluded", arguments: [false, true])
     func rolledBack(isFromBeforeLearner: Bool) throws {
         let cluster = try Cluster.founded(by: 1) { $0.foundingDelay = .seconds(1) }

@@ -302,6 +302,8 @@ final class MemberRegistry {
     func learn(_ tags: [MemberTag], isFormed: Bool, from peer: NodeID) {
         // Who counts on others is refused at its greeting.
         guard tags.map(\.node) == members else { return }
+        // The other founders of a second cluster may not have been found out yet, and would take this node back.
+        guard !isSecondCluster else { return }
         guard isFormed else {
             if !identity.isFormed { heard[peer] = tags }
             return
