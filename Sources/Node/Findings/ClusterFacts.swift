@@ -59,6 +59,8 @@ package struct ClusterFacts: Sendable {
     package var nodes: [Node] = []
     /// Whether one node hears another, where that is known.
     package var links: [(from: Int, to: Int, isUp: Bool)] = []
+    /// The nodes of the cluster file that do not respond; an emptied node knows only the founders.
+    package var silentListedNodes: [Int] = []
     /// The node of a membership change in progress.
     package var changing: Int?
     /// Each as "FACT; REMEDY".

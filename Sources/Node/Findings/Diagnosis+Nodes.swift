@@ -173,7 +173,10 @@ extension Diagnosis {
                 .warning,
                 ": its configuration differs from other nodes' in "
                     + node.differingSettings.joined(separator: ", "),
-                remedy: "make the files agree, and reload",
+                // Removing that setting from a node that waits would found a cluster.
+                remedy: node.differingSettings.contains("bootstrap")
+                    ? "give every node bootstrap: \"manual\", make the files agree, and reload"
+                    : "make the files agree, and reload",
                 command: cluster.observer == nil ? nil : "verdict status"
             )
         }

@@ -39,9 +39,19 @@ package enum Diagnosis {
         guard conditions.allSatisfy({ $0 == "forming" }) else { return nil }
         // The observer's own report is the newest.
         let own = cluster.nodes.filter { $0.number == cluster.observer }
-        return (own + cluster.nodes).flatMap(\.report.findings).first {
+        let wait = (own + cluster.nodes).flatMap(\.report.findings).first {
             $0.code == FindingCode.notFounded.rawValue
         }
+        guard wait?.command != nil, let silent = cluster.silentListedNodes.first else {
+            return wait
+        }
+        return Finding(
+            .notFounded,
+            .critical,
+            "the founders' data directories are empty, and node \(silent) does not respond",
+            remedy:
+                "if this cluster has run before, mount its disks or restore a backup; start node \(silent), which may have the data"
+        )
     }
 
     /// Several nodes can report one flow or carrier; the leader's account is the newest.

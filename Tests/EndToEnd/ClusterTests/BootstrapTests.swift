@@ -160,6 +160,18 @@ extension ClusterTests {
                 try #require(added.status == 0, "\(added)")
                 try cluster.reload()
                 try cluster.expectFirstAttempt(without: 1)
+
+                // The emptied founders do not know of the one node that still has the data.
+                for node in cluster.numbers { cluster.kill(node) }
+                for node in 1...3 {
+                    try FileManager.default.removeItem(atPath: cluster.dataDirectory(of: node))
+                    try cluster.start(node)
+                }
+                try eventually("the status names the new member") {
+                    try cluster.status().contains("node 4 does not respond")
+                }
+                let refused = try cluster.bootstrap(seconds: 1)
+                #expect(refused.status == 1 && refused.errors.contains("no node has founded"))
             }
         }
     }

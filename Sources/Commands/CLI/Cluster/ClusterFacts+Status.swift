@@ -15,6 +15,7 @@ extension ClusterFacts {
         self.init()
         level = rows.compactMap(\.level).max() ?? 1
         changing = details.changing
+        silentListedNodes = rows.filter { !$0.answers }.map(\.node)
         localSetup = details.remedies?.localSetup
         logTimeLeadMilliseconds = judge?.log_time_lead_ms ?? 0
         retentionDelaySeconds = judge?.retention_delay_seconds ?? 0

@@ -15,7 +15,8 @@ package enum BootstrapCommand {
             Never run it from a start script, or for a cluster that has lost its disks: a second cluster would
             decide the first one's attempts again. Mount the disks, or restore a backup.
 
-            Exits 1 and changes nothing if the cluster is founded already, or if a node does not respond in time.
+            Exits 1 and changes nothing if the cluster is founded already, or if a node of the cluster file does not
+            respond in time. It also exits 1, and says so, if it has founded the cluster but a node is not ready.
             Exits 3 if no node responds.
             """,
         options: [
@@ -38,10 +39,13 @@ package enum BootstrapCommand {
     }
 }
 
-/// Asks the nodes in turn until one founds the cluster.
+/// Waits for all nodes, and then asks them in turn until one founds the cluster.
 ///
 /// A node acts on a request at once or not at all, so no permission outlasts the command.
 private struct BootstrapRun {
+    /// The problem with which a node that belongs to no cluster fails its readiness check.
+    private static let notAdmitted = "urn:verdict:problem:not-admitted"
+    private static let noQuorum = "urn:verdict:problem:no-quorum"
     private static let requestTimeout = Duration.seconds(3)
     private static let pauseMicroseconds: UInt32 = 250_000
 
@@ -54,47 +58,72 @@ private struct BootstrapRun {
     }
 
     func found() throws(CommandFailure) {
-        var status = ExitStatus.unreachable
+        var isAnyResponding = false
         let obstacles = try retry(while: "waiting for every node") { () throws(CommandFailure) in
-            var obstacles: [String] = []
+            // The nodes know only the founders, but a later member may be the one that has the data.
+            let silent = try file.nodes.map(silence(of:)).compactMap(\.self)
+            isAnyResponding = silent.count < file.nodes.count
+            guard silent.isEmpty else { return silent }
+            var refusals: [String] = []
             for node in file.nodes {
-                guard let obstacle = try ask(node) else { return [] }
-                if obstacle.hasResponded { status = .no }
-                obstacles.append("node \(node.node) at \(node.http): \(obstacle.reason)")
+                guard let refusal = try ask(node) else { return [] }
+                refusals.append(describe(node, refusal))
             }
-            return obstacles
+            return refusals
         }
         guard !obstacles.isEmpty else { return }
-        throw failure(status, "no node has founded the cluster", obstacles)
+        let result = "no node has founded the cluster; see verdict status"
+        throw failure(isAnyResponding ? .no : .unreachable, result, obstacles)
     }
 
     func awaitReadiness() throws(CommandFailure) {
         let obstacles = try retry(while: "waiting until every node is ready") {
             file.nodes.compactMap { node in
-                unreadiness(of: node).map { "node \(node.node) at \(node.http): \($0)" }
+                unreadiness(of: node).map { describe(node, $0) }
             }
         }
         guard !obstacles.isEmpty else { return }
         throw failure(.no, "the cluster is founded, but not ready; see verdict status", obstacles)
     }
 
-    /// - Returns: `nil` once this command has founded the cluster.
-    private func ask(_ node: ClusterFile.Node) throws(CommandFailure) -> (
-        reason: String, hasResponded: Bool
-    )? {
+    /// - Returns: `nil` if the node responds, and belongs to no cluster.
+    private func silence(of node: ClusterFile.Node) throws(CommandFailure) -> String? {
+        let reply: Reply<Void>
+        do {
+            reply = try file.send(.readiness(), to: node, within: Self.requestTimeout)
+        } catch {
+            return describe(node, "\(error)")
+        }
+        if reply.response.problem?.type == Self.notAdmitted { return nil }
+        if reply.isSuccess || reply.response.problem?.type == Self.noQuorum {
+            throw CommandFailure(
+                .no,
+                "node \(node.node) belongs to a cluster that is founded already, so nothing was changed"
+            )
+        }
+        return describe(node, reply.response.problemText)
+    }
+
+    /// - Returns: why the node has not founded the cluster yet; `nil` if it has.
+    private func ask(_ node: ClusterFile.Node) throws(CommandFailure) -> String? {
         let reply: Reply<Void>
         do {
             reply = try file.send(.bootstrap(), to: node, within: Self.requestTimeout)
         } catch {
-            return ("\(error)", false)
+            return "\(error)"
         }
         let detail = reply.response.problem?.detail ?? reply.response.problemText
         switch reply.status {
         case 200: return nil
+        case 404: return "its release has no bootstrap, and founds the cluster by itself"
         case 409: throw CommandFailure(.no, "node \(node.node): \(detail)")
-        case 500...: return (detail, true)
+        case 500...: return detail
         default: throw CommandFailure(.no, "node \(node.node): \(reply.response.problemText)")
         }
+    }
+
+    private func describe(_ node: ClusterFile.Node, _ obstacle: String) -> String {
+        "node \(node.node) at \(node.http): \(obstacle)"
     }
 
     private func unreadiness(of node: ClusterFile.Node) -> String? {

@@ -179,7 +179,7 @@ struct NodeRoutes {
     {
         switch replica.bootstrap(at: now) {
         case .founded: return .json(BootstrapBody.bytes(node: node.number))
-        case .alreadyFounded: throw .alreadyFounded
+        case .alreadyFounded: throw .alreadyFounded(exclusion: replica.exclusion)
         case .notWaiting:
             throw .notAdmitted(
                 "this node does not wait for a bootstrap: it has a log, lacks the setting bootstrap, or was started with --join"

@@ -376,10 +376,13 @@ extension Problem {
     }
 
     /// It shares the type of `notWaiting`, because the list of types in responses cannot grow.
-    static let alreadyFounded = Problem(
-        .notWaiting,
-        "the cluster is founded already, so nothing was changed"
-    )
+    static func alreadyFounded(exclusion: String?) -> Problem {
+        Problem(
+            .notWaiting,
+            exclusion.map { "nothing was changed, because a node has data: \($0)" }
+                ?? "the cluster is founded already, so nothing was changed"
+        )
+    }
 
     /// Nobody whom this node refused waits to be let in for that node.
     package static func notWaiting(_ node: UInt32) -> Problem {
