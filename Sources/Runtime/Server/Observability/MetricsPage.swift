@@ -1,6 +1,5 @@
 import API
 import Configuration
-import Findings
 import HTTP
 import Journal
 import NodeCore
@@ -24,7 +23,7 @@ struct MetricsPage {
         metrics = node.metrics
         text = PrometheusText(continuing: metrics.history.totals, recordsTotals: recordsTotals)
         writeNode()
-        writeFindings()
+        text.writeFindings(of: node.node, node.replica, node.processFacts)
         writeHTTP(node.http)
         writeDecisions(node.replica)
         writeFeed(node.replica)
@@ -37,30 +36,11 @@ struct MetricsPage {
         writeIntegrity(node.replica, peers: node.peers)
         writePeers(node.replica)
         let senders = node.node
-        writeWebhooks(senders.webhooks.endpoints, node.replica, at: node.frontEnd.clocks)
-        writeDials(of: senders, node.replica)
-        writeChecks(senders.checkers)
+        text.writeWebhooks(senders.webhooks.endpoints, node.replica, at: node.frontEnd.clocks)
+        text.writeDials(of: senders, node.replica)
+        text.writeChecks(senders.checkers)
         writeCredentials()
         writeProcess(.measure())
-    }
-
-    private mutating func writeFindings() {
-        let findings = ClusterBody(seenBy: node.node, node.replica, node.processFacts, for: .all)
-            .findings
-        text.begin(
-            "verdict_findings",
-            .gauge,
-            help: "Findings that this node lists now, except outcomes_disputed."
-        )
-        // Metrics need no token, and a dispute would tell the sender of late digits that they were right.
-        for code in FindingCode.allCases where code != .outcomesDisputed {
-            for severity in Finding.Severity.allCases {
-                text.sample(
-                    [("code", code.rawValue), ("severity", severity.rawValue)],
-                    UInt64(findings.count { $0.code == code.rawValue && $0.severity == severity })
-                )
-            }
-        }
     }
 
     private mutating func writeNode() {
@@ -118,15 +98,7 @@ struct MetricsPage {
             by: "route",
             RouteKind.allCases.map { ($0.name, node.frontEnd.metrics.requestTime[$0.rawValue]) }
         )
-        text.begin(
-            "verdict_http_requests_total",
-            .counter,
-            help: "Requests answered, by route and status; route none matched no route."
-        )
-        let requests = node.frontEnd.metrics.requests
-        requests.forEach { route, status, count in
-            text.sample([("route", route), ("status", status)], count)
-        }
+        text.writeRequests(node.frontEnd.metrics.requests)
         text.counter(
             "verdict_http_malformed_total",
             "Malformed HTTP messages refused.",
@@ -326,109 +298,6 @@ struct MetricsPage {
             "Bytes queued for the peer.",
             by: "peer",
             each { $0.stream?.output.count ?? 0 }
-        )
-    }
-
-    private mutating func writeWebhooks(
-        _ endpoints: [WebhookEndpoint],
-        _ replica: borrowing ReplicaNode,
-        at clocks: Clocks
-    ) {
-        let webhooks = endpoints.map { WebhookStatus($0.settings, replica, at: clocks) }
-        func gauge(_ name: String, _ help: String, _ value: (WebhookStatus) -> some MetricValue) {
-            text.gauge(name, help, by: "webhook", webhooks.map { ($0.settings.name, value($0)) })
-        }
-        gauge("verdict_webhook_lag", "Feed items not yet tried or filtered out.", \.lag)
-        gauge("verdict_webhook_retries", "Failed deliveries that will be tried again.") {
-            $0.state.map { $0.retries.count - $0.waitingCount } ?? 0
-        }
-        gauge("verdict_webhook_dead_letters", "Deliveries that failed their last retry.") {
-            $0.state?.deadLetters.count ?? 0
-        }
-        gauge("verdict_webhook_skipped", "Undelivered feed items deleted for their age.") {
-            $0.state?.skipped ?? 0
-        }
-        gauge("verdict_webhook_paused", "1 while the endpoint is paused.") {
-            $0.state?.isPaused == true
-        }
-        text.begin(
-            "verdict_webhook_deliveries_total",
-            .counter,
-            help: "Tries that this node made as the leader, by result."
-        )
-        for webhook in endpoints {
-            let name = ("webhook", webhook.settings.name)
-            text.sample([name, ("result", "delivered")], webhook.delivered)
-            text.sample([name, ("result", "failed")], webhook.failed)
-        }
-    }
-
-    private mutating func writeDials(of node: Node, _ replica: borrowing ReplicaNode) {
-        let dialer = node.dialer
-        text.begin(
-            "verdict_dials_total",
-            .counter,
-            help: "Requests to carriers that this node finished, by status; sum over the nodes."
-        )
-        for carrier in dialer.carriers {
-            for status in Dial.Status.allCases where status != .pending {
-                text.sample(
-                    [("carrier", carrier.name), ("status", status.name)],
-                    dialer.counts[carrier.name]?[status] ?? 0
-                )
-            }
-        }
-        text.begin(
-            "verdict_carrier_failing",
-            .gauge,
-            help:
-                "1 on the leader while the carrier's circuit breaker is open; take the maximum over the nodes."
-        )
-        for carrier in dialer.carriers {
-            let isOpen = replica.isCurrentLeader && dialer.failingCarriers.contains(carrier.name)
-            text.sample([("carrier", carrier.name)], UInt64(isOpen ? 1 : 0))
-        }
-        text.gauge(
-            "verdict_dials_pending",
-            "Dials in the whole cluster that wait for their turn or for a carrier's response.",
-            replica.machine.pendingDialCount
-        )
-        text.gauge(
-            "verdict_dial_wait_seconds",
-            "The longest wait of the dials in the carrier's queue; take the maximum over the nodes.",
-            by: "carrier",
-            CarrierStatus.all(of: node, replica).map { ($0.settings.name, $0.backlog.seconds) }
-        )
-    }
-
-    private mutating func writeChecks(_ checkers: Checkers) {
-        let all = checkers.current.compactMap { checker in
-            checkers.statistics[checker.name].map { (checker.name, $0) }
-        }
-        text.begin(
-            "verdict_checks_total",
-            .counter,
-            help: "Checks of digits that this node finished, by result; sum over the nodes."
-        )
-        for (name, statistics) in all {
-            for result in [DigitsEntry.right, .wrong, .failed] {
-                text.sample(
-                    [("checker", name), ("result", "\(result)")],
-                    statistics.results[result, default: 0]
-                )
-            }
-        }
-        text.histogram(
-            "verdict_check_duration_seconds",
-            "Time from a request to a checker until its answer or failure.",
-            by: "checker",
-            all.map { ($0, $1.time) }
-        )
-        text.gauge(
-            "verdict_checks_in_flight",
-            "This node's requests that wait for a checker.",
-            by: "checker",
-            all.map { ($0, UInt64($1.inFlight)) }
         )
     }
 

@@ -1,13 +1,13 @@
 import Providers
 import Raft
-import Replica
-import Verification
+package import Replica
+package import Verification
 
 /// Counts outcomes and fraud reports by flow, so that their sum over all nodes is the cluster's total.
 ///
 /// Every node applies every entry, and applies it again after a restart. So a node counts only the
 /// entries of terms that it led while it ran: a term has one leader, and no replay leads it again.
-struct OutcomeMetrics {
+package struct OutcomeMetrics {
     private struct Flow {
         let name: String
         /// By state, then by platform.
@@ -30,7 +30,7 @@ struct OutcomeMetrics {
     private var flows = [Flow(name: other)]
     private var ledTerms: Set<Term> = []
 
-    init(flows names: [String] = []) { add(flows: names) }
+    package init(flows names: [String] = []) { add(flows: names) }
 
     /// A removed flow keeps its series, since its open attempts still end.
     mutating func add(flows names: [String]) {
@@ -43,7 +43,10 @@ struct OutcomeMetrics {
     /// Counts what the replica has applied since the last call.
     ///
     /// A new leader commits nothing in the iteration that elects it, so one call per iteration misses nothing.
-    mutating func collect(_ observations: [Observation], from replica: borrowing ReplicaNode) {
+    package mutating func collect(
+        _ observations: [Observation],
+        from replica: borrowing ReplicaNode
+    ) {
         if replica.raft.role == .leader { ledTerms.insert(replica.raft.currentTerm) }
         guard !ledTerms.isEmpty else { return }
         for observation in observations {
@@ -76,7 +79,7 @@ struct OutcomeMetrics {
     }
 
     /// Writes every series, even at 0: `rate()` misses the first event of one that appears with it.
-    func write(to text: inout PrometheusText) {
+    package func write(to text: inout PrometheusText) {
         text.begin(
             "verdict_flow_outcomes_total",
             .counter,
