@@ -413,7 +413,7 @@ let testTargets: [Target] = [
         [
             "API", "Client", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
             "Requests", "Verification", "TestSupport", "Telemetry", "Outbound", "NodeCore",
-            "Journal", "TLS", "CallPlayback", "Findings",
+            "Journal", "TLS", "CallPlayback", "Findings", "Server",
         ]
     ),
     tests(

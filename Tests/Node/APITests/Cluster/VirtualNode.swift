@@ -8,6 +8,7 @@ import Providers
 import Raft
 import Replica
 import Requests
+import Server
 import Telemetry
 import Verification
 
@@ -21,7 +22,9 @@ final class VirtualNode {
     private(set) var wokenReaders = 0
     /// Each loop iteration takes so long, as on a host that is short of processor time.
     var turnTime = Duration.zero
+    let startedAt: Instant
     private let node: Node
+    private var outcomes: OutcomeMetrics
     private let pool = Pool()
     private unowned let cluster: VirtualCluster
     private let index: Int
@@ -41,6 +44,8 @@ final class VirtualNode {
     ) throws {
         (self.process, self.cluster, index) = (process, cluster, Int(configuration.node.number) - 1)
         let now = cluster.replicas.now
+        startedAt = now
+        outcomes = OutcomeMetrics(flows: configuration.flows.map(\.name))
         var random = SeededGenerator(seed: now.nanoseconds + UInt64(index))
         let host = Host(
             connections: sockets,
@@ -155,7 +160,8 @@ final class VirtualNode {
                 node.identityProbed(cluster.probe(peer, at: address))
             case .stop(.closePort): isListening = false
             case .stop(.exit): cluster.kill(index + 1)
-            case .flush, .sweep, .count, .connect, .stop(.drain): break
+            case .count(let observations, _): outcomes.collect(observations, from: process.replica)
+            case .flush, .sweep, .connect, .stop(.drain): break
             }
         }
     }
@@ -163,6 +169,20 @@ final class VirtualNode {
     private func health(of peer: NodeID) -> PeerHealth {
         guard let other = cluster.nodes[Int(peer.number)] else { return cluster.healthOfDeadNodes }
         return !other.isPaused && other.readiness.status == 200 ? .ready : .notReady
+    }
+
+    /// The part of the server's `/metrics` that the alerts about callers, backends and services read.
+    var symptomMetrics: PrometheusText {
+        deliver { _, _ in }
+        var text = PrometheusText(continuing: [:])
+        text.gauge("verdict_ready", "", readiness.status == 200)
+        text.writeFindings(of: node, process.replica, ProcessFacts())
+        text.writeRequests(frontEnd.metrics.requests)
+        outcomes.write(to: &text)
+        text.writeWebhooks(webhooks.endpoints, process.replica, at: frontEnd.clocks)
+        text.writeDials(of: node, process.replica)
+        text.writeChecks(checkers)
+        return text
     }
 
     /// The values that these tests read, under the server's names.
