@@ -191,6 +191,9 @@ package struct AttemptKeys: Sendable {
         return "msg_" + token("check of \(entry) \(callback.key.text)")
     }
 
+    /// Lets the nodes count a person once without naming them; 32 bits tell a few people apart.
+    package func personMark(_ name: String) -> String { String(token("person ", name).prefix(8)) }
+
     /// The `url_token` of the attempt's open.
     package func urlToken(of attempt: AttemptID) -> String { token("url of ", attempt.text) }
 

@@ -30,6 +30,7 @@ package final class FrontEnd {
     /// The replica has got work after its turn, so the loop must not sleep; the loop resets it.
     package var needsTurn = false
     package let calls: LiveCalls
+    package private(set) var refusedOpens: RefusedOpens
 
     private var access: AccessControl
     private var reader: OperationReader
@@ -53,6 +54,7 @@ package final class FrontEnd {
         access = AccessControl(configuration, secrets, host.connections, metrics, host.log)
         reader = OperationReader(configuration, secrets, metrics, host.log, random: host.random)
         renderer = ResponseRenderer(configuration, secrets, metrics)
+        refusedOpens = RefusedOpens(secrets)
         calls = LiveCalls(configuration, secrets, metrics)
         queries = Queries(configuration, secrets, host.connections, metrics, host.log)
     }
@@ -417,7 +419,9 @@ package final class FrontEnd {
     package func refuse(_ exchange: Exchange, _ problem: Problem) {
         guard isOpen(exchange) else { return }
         access.record(problem, exchange, at: now)
-        if exchange.route.kind == .openAttempt { metrics.refusedOpen(problem) }
+        if exchange.route.kind == .openAttempt {
+            refusedOpens.record(problem, of: exchange, at: now)
+        }
         // An apology has the words of the attempt's flow.
         if problem.denial != nil { exchange.apology = nil }
         respond(exchange, problem.response)

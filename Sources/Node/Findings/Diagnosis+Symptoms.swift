@@ -2,9 +2,11 @@
 extension Diagnosis {
     /// Far more than a busy webhook has uncommitted.
     private static let longLag: UInt64 = 10_000
+    /// A webhook is stalled once ten items have waited so long without a delivery.
+    private static let stallMilliseconds: Int64 = 5 * 60_000
 
     static func symptoms(of local: LocalFacts) -> [Finding] {
-        let flows = local.flows.filter(\.value.isFailing).sorted { $0.key < $1.key }
+        let flows = local.flows.filter { $0.value.keepsFailing() }.sorted { $0.key < $1.key }
         let failing = flows.map { flow, results in
             failure(ofFlow: flow, cause: results.commonestReason, local.carriers)
         }
@@ -59,18 +61,18 @@ extension Diagnosis {
             reports.compactMap(results).reduce(RecentResults()) { $0.merging($1) }
         }
         var found: [Finding] = []
-        if case let opens = sum(\.opens), opens.isFailing {
+        if case let opens = sum(\.opens), opens.keepsFailing(count: RecentResults.people) {
             found.append(
                 Finding(
                     .opensRefused,
                     .critical,
-                    "no attempt can be opened: at least \(RecentResults.length) opens in a row were refused, mostly with status \(opens.commonestReason)",
+                    "no attempt can be opened: opens for at least \(RecentResults.people) people in a row were refused, mostly with status \(opens.commonestReason)",
                     remedy: "read the response that the backend gets, and check its token after 401"
                 )
             )
         }
         for name in Set(reports.flatMap(\.checks.keys)).sorted()
-        where sum({ $0.checks[name] }).isFailing {
+        where sum({ $0.checks[name] }).keepsFailing() {
             found.append(
                 Finding(
                     .checkerFailing,
@@ -117,8 +119,8 @@ extension Diagnosis {
             + Int128(webhook.deadLetters) >= RecentResults.length
         // A receiver that asks for a long pause fails only once.
         let isStalled =
-            deliveries.isSilent
-            && webhook.backlogAges.count { $0 >= RecentResults.longestSilenceMilliseconds }
+            !deliveries.hasSucceeded(within: stallMilliseconds)
+            && webhook.backlogAges.count { $0 >= stallMilliseconds }
                 >= RecentResults.length
         var found: [Finding] = []
         if webhook.isPaused {
@@ -132,7 +134,7 @@ extension Diagnosis {
                     subject: name
                 )
             )
-        } else if areMany, deliveries.isFailing || isStalled {
+        } else if areMany, deliveries.keepsFailing() || isStalled {
             found.append(
                 Finding(
                     .outcomesUndelivered,

@@ -5,25 +5,35 @@ package struct RecentResults: Hashable, Sendable {
     package struct Failure: Hashable, Sendable {
         package var time: Int64
         package var reason: String
+        /// The same for all failures of one person; without it, a failure stands for a person of its own.
+        package var person: String?
 
-        package init(time: Int64, reason: String) {
+        package init(time: Int64, reason: String, person: String? = nil) {
             self.time = time
             self.reason = reason
+            self.person = person
         }
     }
 
     /// So many failures without a success are no accident.
     package static let length = 10
-    private static let windowMilliseconds: Int64 = 30 * 60_000
-    static let longestSilenceMilliseconds: Int64 = 10 * 60_000
+    /// Nor are refused opens for so many people.
+    static let people = 7
+    /// Failures that are further apart belong to different incidents.
+    private static let longestGapMilliseconds: Int64 = 60 * 60_000
+    private static let longestSilenceMilliseconds: Int64 = 10 * 60_000
 
-    /// Both oldest first.
+    /// Both oldest first; of each person, only the newest failure is kept.
     package private(set) var successes: [Int64]
     package private(set) var failures: [Failure]
 
     package init(successes: [Int64] = [], failures: [Failure] = []) {
         self.successes = successes.sorted().suffix(Self.length)
-        self.failures = failures.sorted { $0.time < $1.time }.suffix(Self.length)
+        var people: Set<String> = []
+        let newest = failures.sorted { $0.time < $1.time }.reversed().filter { failure in
+            failure.person.map { people.insert($0).inserted } ?? true
+        }
+        self.failures = newest.prefix(Self.length).reversed()
     }
 
     package mutating func succeeded(at time: Int64) {
@@ -39,7 +49,9 @@ package struct RecentResults: Hashable, Sendable {
     package func relative(to now: Int64) -> RecentResults {
         RecentResults(
             successes: successes.map { $0 - now },
-            failures: failures.map { Failure(time: $0.time - now, reason: $0.reason) }
+            failures: failures.map {
+                Failure(time: $0.time - now, reason: $0.reason, person: $0.person)
+            }
         )
     }
 
@@ -47,21 +59,24 @@ package struct RecentResults: Hashable, Sendable {
         RecentResults(successes: successes + other.successes, failures: failures + other.failures)
     }
 
-    /// The latest results have all failed, and successes are overdue.
+    /// Whether a success is overdue, and `count` failures have come since the last one.
     ///
     /// One broken client can fail many times between two successes of the others. So the silence must also be as
     /// long as the latest successes took.
-    var isFailing: Bool {
-        guard failures.count == Self.length, failures[0].time > -Self.windowMilliseconds else {
+    func keepsFailing(count: Int = length) -> Bool {
+        let times = failures.suffix(count).map(\.time)
+        let gaps = zip(times, times.dropFirst() + [0]).map { $1 - $0 }
+        guard times.count == count, gaps.allSatisfy({ $0 < Self.longestGapMilliseconds }) else {
             return false
         }
         guard let last = successes.last else { return true }
         let usualSpan = min(last - successes[0], Self.longestSilenceMilliseconds)
-        return last < failures[0].time && last + usualSpan <= 0
+        return last < times[0] && last + usualSpan <= 0
     }
 
-    /// No success has come for the longest silence that can be usual.
-    var isSilent: Bool { successes.last.map { $0 <= -Self.longestSilenceMilliseconds } ?? true }
+    func hasSucceeded(within milliseconds: Int64) -> Bool {
+        successes.last.map { $0 > -milliseconds } ?? false
+    }
 
     var commonestReason: String {
         let reasons = failures.map(\.reason)

@@ -1,6 +1,7 @@
 @testable import TestSupport
 import Findings
 import HTTP
+import Replica
 import Testing
 
 extension VirtualCluster {
@@ -54,14 +55,17 @@ struct FalseAlarmTests {
                 let attempt = body == nil ? "va_0" : "va_\(number)"
                 let response = try cluster.open(
                     attempt,
-                    at: 1,
-                    body: body ?? #"{"subject":"\#(number)"}"#
+                    at: number % 3 + 1,
+                    body: body ?? #"{"expires_in":\#(number + 600)}"#
                 )
                 #expect(number < 5 || response.status >= 400)
                 cluster.replicas.run(for: .seconds(1))
             }
             #expect(try cluster.criticalCodes() == [])
-            for _ in 0..<10 { _ = try cluster.open("other", at: 2, body: #"{"flow":"gone"}"#) }
+            for number in 1...6 {
+                #expect(try cluster.criticalCodes() == [])
+                _ = try cluster.open("other_\(number)", at: 2, body: #"{"flow":"gone"}"#)
+            }
             #expect(try cluster.criticalCodes() == ["opens_refused"])
         }
     }
@@ -87,14 +91,50 @@ struct FalseAlarmTests {
         }
     }
 
-    @Test("opens without a token", arguments: [nil, "a-revoked-token"])
+    @Test("opens without an Authorization header", arguments: [nil, "", "a-revoked-token"])
     func stranger(token: String?) throws {
         try withCluster { cluster in
-            for _ in 0..<10 {
-                _ = try cluster.send("PUT", "/v1/attempts/va_1", at: 2, token: token)
+            for number in 0..<7 {
+                _ = try cluster.send("PUT", "/v1/attempts/va_\(number)", at: 2, token: token)
             }
             #expect(try cluster.criticalCodes() == (token == nil ? [] : ["opens_refused"]))
         }
+    }
+
+    @Test("only other nodes get a refused person's hash, which depends on the cluster's key")
+    func hashOfPerson() throws {
+        var hashes: Set<String> = []
+        for key in [SecretsFixture.key, String(SecretsFixture.key.reversed())] {
+            try withCluster(starts: false) { cluster in
+                try cluster.edit(cluster.secretsFile) {
+                    $0.replacing(/digest_key: "\w+"/, with: "digest_key:  '\(key)'")
+                }
+                try cluster.startAll()
+                var report = ""
+                cluster.replicas.intercept = { from, _, message in
+                    if from == 0, case .diagnostics(let bytes) = message {
+                        report = String(decoding: bytes, as: UTF8.self)
+                    }
+                    return message
+                }
+                var shown = ""
+                for name in ["annabel"] + (1...6).map({ "other-\($0)" }) {
+                    shown += try cluster.open(
+                        "va_1",
+                        at: 1,
+                        body: #"{"flow":"gone","subject":"\#(name)"}"#
+                    ).text
+                }
+                #expect(try cluster.criticalCodes() == ["opens_refused"])
+                let hash = try #require(report.part(after: #""person":""#, before: "\""))
+                for node in cluster.numbers {
+                    shown += try cluster.get("/v1/cluster", at: node).text + cluster.log(node)
+                }
+                #expect(!report.contains("annabel") && !shown.contains(hash))
+                hashes.insert(hash)
+            }
+        }
+        #expect(hashes.count == 2)
     }
 
     @Test("other flows' outcomes behind a paused webhook")
@@ -116,7 +156,7 @@ struct FalseAlarmTests {
         }
     }
 
-    @Test("the first ten minutes of a pause that a receiver has asked for")
+    @Test("the first five minutes of a pause that a receiver has asked for")
     func retryAfter() throws {
         try withCluster(nodes: 1, starts: false) { cluster in
             cluster.receiver.handle = { $0.answer(429, headers: [("Retry-After", "3600")]) }
@@ -125,7 +165,7 @@ struct FalseAlarmTests {
             try cluster.cancelNew(0..<1, in: "app")
             cluster.replicas.run(for: .seconds(2))
             try cluster.cancelNew(1..<11, in: "app")
-            cluster.replicas.run(for: .seconds(590))
+            cluster.replicas.run(for: .seconds(290))
             #expect(try cluster.criticalCodes() == [])
             cluster.replicas.run(for: .seconds(10))
             #expect(try cluster.criticalCodes() == ["outcomes_undelivered"])

@@ -25,7 +25,8 @@ struct OrdinaryDayTests {
     private static var everyDraw: Set<String> {
         let kinds: [[Any]] = [
             Person.Habit.allCases, DayTraffic.Period.allCases, DayOperator.Chore.allCases,
-            DayWorld.Event.allCases, Incident.allCases, [DayOperator.reread, DayWorld.overlap],
+            DayWorld.Event.allCases, Incident.allCases, Incident.Setting.allCases,
+            [DayOperator.reread, DayWorld.overlap],
         ]
         return Set(kinds.joined().map { "\($0)" })
     }

@@ -42,10 +42,32 @@ struct DiagnosisTests {
         #expect(codes(cluster) == ["critical opens_refused"])
         #expect(Diagnosis.findings(of: cluster)[0].text.hasSuffix("status 401"))
         var later = cluster
-        later.nodes[2].report.opens = later.nodes[2].report.opens.relative(to: 30 * Self.minute)
+        later.nodes[2].report.opens = later.nodes[2].report.opens.relative(to: 60 * Self.minute)
         #expect(codes(later).isEmpty)
         cluster.nodes[0].report.opens = RecentResults(successes: [0])
         #expect(codes(cluster).isEmpty)
+    }
+
+    @Test(
+        "a person counts once in the cluster, and a failure without a hash is a person of its own"
+    )
+    mutating func refusedPeople() {
+        let six = (1...6).map {
+            RecentResults.Failure(time: -Int64($0), reason: "403", person: "\($0)")
+        }
+        for at in [0, 1] { cluster.nodes[at].report.opens = RecentResults(failures: six) }
+        #expect(codes(cluster).isEmpty)
+        cluster.nodes[2].report.opens = failures([0])
+        #expect(codes(cluster) == ["critical opens_refused"])
+    }
+
+    @Test(
+        "failures keep counting unless an hour lies between two of them",
+        arguments: [59, 60] as [Int64]
+    )
+    mutating func slowFailures(gap: Int64) {
+        cluster.nodes[0].report.checks["bank"] = failures(times(every: gap * Self.minute, ago: 0))
+        #expect(codes(cluster) == (gap < 60 ? ["critical checker_failing"] : []))
     }
 
     @Test(

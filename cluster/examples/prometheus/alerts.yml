@@ -15,8 +15,8 @@ groups:
             verdict_findings{severity="critical"} unless on (job, instance) max_over_time(verdict_ready[2m]) == 0
           )
 
-      # Only a finding starts one of the next three pages. A finding also ends when calls are few or the nodes restart,
-      # so the last `or` of each keeps a firing page until a success, for at most an hour.
+      # Only a finding starts one of the next three pages. A node forgets its results when it restarts, so for an hour
+      # after a restart the last `or` of each keeps a firing page until a success.
 
       # A failing checker pages for its own flows. After an outage, the first success can take a few minutes.
       - alert: VerdictNobodyVerifies
@@ -30,7 +30,7 @@ groups:
               )
             or increase(verdict_flow_outcomes_total{state!="verified"}[1h]) > 0
               and on (job) ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"}
-              and on (job) max_over_time(code:verdict_critical_findings:max{code="nobody_verifies"}[1h]) > 0
+              and on (job) time() - process_start_time_seconds < 3600
               unless on (job, flow) increase(verdict_flow_outcomes_total{state="verified"}[5m]) > 0
           )
           unless on (job) max_over_time(ALERTS{alertname="VerdictNoMajority", alertstate="firing"}[10m])
@@ -46,7 +46,7 @@ groups:
           group by (job) (
             code:verdict_critical_findings:max{code="opens_refused"} > 0
             or ALERTS{alertname="VerdictOpensRefused", alertstate="firing"}
-              and on (job) max_over_time(code:verdict_critical_findings:max{code="opens_refused"}[1h]) > 0
+              and on (job) time() - process_start_time_seconds < 3600
               unless on (job) increase(verdict_http_requests_total{route="open_attempt", status=~"2.."}[5m]) > 0
           )
           unless on (job) max_over_time(ALERTS{
@@ -58,19 +58,19 @@ groups:
           runbook_url: docs/operate/troubleshoot-calls.md#opens-are-refused
 
       # An operator may pause a webhook for maintenance, so a pause gets 5 minutes more.
+      # After a receiver's short outage, the second retry comes 305 s after the first failure, and must pre-empt the page.
       - alert: VerdictOutcomesUndelivered
         expr: |
           group by (job) (
             code:verdict_critical_findings:max{code="outcomes_undelivered"} > 0
             or min_over_time(code:verdict_critical_findings:max{code="webhook_paused"}[5m]) > 0
-            or verdict_webhook_lag + verdict_webhook_retries > 0
+            or verdict_webhook_retries > 0
               and on (job) ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"}
-              and on (job) max_over_time(
-                code:verdict_critical_findings:max{code=~"outcomes_undelivered|webhook_paused"}[1h]) > 0
+              and on (job) time() - process_start_time_seconds < 3600
               unless on (job, webhook) increase(verdict_webhook_deliveries_total{result="delivered"}[5m]) > 0
           )
           unless on (job) max_over_time(ALERTS{alertname="VerdictNoMajority", alertstate="firing"}[10m])
-        for: 5m
+        for: 5m30s
         labels: {severity: critical}
         annotations:
           summary: "Nothing is delivered to a webhook, and items wait. Run verdict webhook list."

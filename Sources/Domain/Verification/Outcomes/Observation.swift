@@ -10,7 +10,8 @@ package struct Observation: Hashable, Sendable {
 
     package let index: EntryIndex
     package let time: LogTime
-    package let openedAt: LogTime
+    /// When the newest call began, or the open if there was none; `nil` unless the attempt has failed.
+    package let callBeganAt: LogTime?
     package let flow: String
     package let event: Event
     package let cause: OutcomeCause?
@@ -23,7 +24,7 @@ extension StateMachine {
         let observation = Observation(
             index: deadlinesPassedFor ?? appliedIndex,
             time: time,
-            openedAt: attempts[position].opened.time,
+            callBeganAt: attempts.read(position) { $0.callBeganAt },
             flow: attempts[position].flow.definition.name,
             event: attempts.read(position, event),
             cause: attempts.read(position, restores.cause(of:))
@@ -43,15 +44,26 @@ extension AttemptRecord {
         )
     }
 
+    /// The time of the last dial, or else of the first callback of the call that began last, or else of the open.
+    fileprivate var callBeganAt: LogTime? {
+        guard state.isTerminal, state != .verified else { return nil }
+        if let dial = dialing?.newest { return dial.claim?.time ?? dial.asked.time }
+        return startOfLatestCall.map { callbacks[$0].at } ?? opened.time
+    }
+
+    /// The position of the first callback of the call that began last.
+    private var startOfLatestCall: Int? {
+        callbacks.indices.last { position in
+            let call = callbacks[position].call
+            return callbacks.firstIndex { $0.call == call && $0.showsCall } == position
+        }
+    }
+
     /// The provider of the deciding call, or else of the call that began last.
     private var providerOfOutcome: String? {
         let named = verifiedCall ?? verdict?.callback.flatMap { callbacks[$0].call }
         if let named, let provider = provider(of: named) { return provider }
-        let latest = callbacks.indices.last { position in
-            let call = callbacks[position].call
-            return callbacks.firstIndex { $0.call == call && $0.showsCall } == position
-        }
-        return latest.flatMap { provider(of: callbacks[$0].call) }
+        return startOfLatestCall.flatMap { provider(of: callbacks[$0].call) }
     }
 
     /// An app may report on a platform's call through the JSON API, so the platform comes first.

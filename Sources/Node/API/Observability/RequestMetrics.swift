@@ -30,8 +30,6 @@ package final class RequestMetrics {
     package private(set) var dispositions = Counters<Disposition>()
     package private(set) var refusals = Counters<RefusalKind>()
     package var opened: UInt64 = 0
-    /// By status, for findings: those whose cause may stop all opens.
-    package private(set) var refusedOpens: [String: UInt64] = [:]
     package var polls: UInt64 = 0
     /// Calls that were told to hold on and ask again.
     package var holds: UInt64 = 0
@@ -49,10 +47,6 @@ package final class RequestMetrics {
 
     /// A request that led to no route.
     package func answeredNoRoute(status: Int) { requests.add(nil, status: status) }
-
-    func refusedOpen(_ problem: Problem) {
-        if !problem.isIsolated { refusedOpens["\(problem.status)", default: 0] += 1 }
-    }
 
     package func decided(_ disposition: Disposition) { dispositions.add(disposition) }
 

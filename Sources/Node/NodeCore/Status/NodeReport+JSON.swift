@@ -67,6 +67,7 @@ extension JSONText {
             beginObject()
             member("time", failure.time)
             member("reason", failure.reason)
+            if let person = failure.person { member("person", person) }
             endObject()
         }
         endArray()
@@ -99,7 +100,11 @@ extension RecentResults {
             successes: json["successes"].items.compactMap(\.number),
             failures: json["failures"].items.compactMap { failure in
                 failure["time"].number.map {
-                    Failure(time: $0, reason: failure["reason"].text ?? "")
+                    Failure(
+                        time: $0,
+                        reason: failure["reason"].text ?? "",
+                        person: failure["person"].text
+                    )
                 }
             }
         )

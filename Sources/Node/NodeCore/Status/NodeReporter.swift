@@ -10,7 +10,7 @@ import Verification
 
 /// Keeps this node's recent results, and makes the report that it tells its peers.
 ///
-/// Apart from outcomes, it samples the counters of the metrics, so it costs a request nothing.
+/// Apart from outcomes and refused opens, it samples the counters of the metrics, so it costs a request nothing.
 package final class NodeReporter {
     private static let interval = Duration.seconds(1)
     /// A finding's `since` must not depend on when somebody asks.
@@ -63,9 +63,10 @@ package final class NodeReporter {
                 guard let cause = observation.cause, Self.failureCauses.contains(cause) else {
                     continue
                 }
-                // Failures are decided at their expiry, so those of any batch come after all its successes.
+                // Failures take longer than successes, so those of any batch are decided after its last success.
                 let lastSuccess = lastSuccesses[observation.flow] ?? start
-                guard observation.openedAt >= lastSuccess else { continue }
+                let beganLater = observation.callBeganAt.map { $0 >= lastSuccess } ?? false
+                guard beganLater || cause == .notPlaced else { continue }
                 flows[observation.flow, default: RecentResults()].failed(cause.name, at: time)
             case .disputed(let attempt, _, _): disputes[observation.flow] = (attempt, time)
             case .fraudReported, .openedWithWarning: break
@@ -105,7 +106,15 @@ package final class NodeReporter {
         sample(node, at: now)
         var report = NodeReport()
         report.findings = Diagnosis.findings(of: localFacts(process, of: node, replica))
-        report.opens = opens.results.relative(to: now)
+        let refusals = node.frontEnd.refusedOpens.newest.map {
+            RecentResults.Failure(
+                time: $0.time.milliseconds,
+                reason: "\($0.status)",
+                person: $0.person
+            )
+        }
+        report.opens = RecentResults(successes: opens.results.successes, failures: refusals)
+            .relative(to: now)
         report.checks = checks.mapValues { $0.results.relative(to: now) }
         report.deliveries = deliveries.mapValues { $0.results.relative(to: now) }
         // A tie-breaker has no services.
@@ -114,19 +123,14 @@ package final class NodeReporter {
     }
 
     private func sample(_ node: Node, at now: Int64) {
-        let metrics = node.frontEnd.metrics
-        opens.sample(
-            successes: metrics.requests.successes(of: .openAttempt),
-            failures: metrics.refusedOpens,
-            at: now
-        )
+        opens.sample(successes: node.frontEnd.metrics.requests.successes(of: .openAttempt), at: now)
         let checked = exchange(&checks, with: [:])
         for name in node.checkers.current.map(\.name) {
             let counts = node.checkers.statistics[name]?.results ?? [:]
             checks[name] = checked[name] ?? SampledResults()
             checks[name]?.sample(
                 successes: counts[.right, default: 0] + counts[.wrong, default: 0],
-                failures: ["": counts[.failed, default: 0]],
+                failures: counts[.failed, default: 0],
                 at: now
             )
         }
@@ -136,7 +140,7 @@ package final class NodeReporter {
             deliveries[name] = delivered[name] ?? SampledResults()
             deliveries[name]?.sample(
                 successes: endpoint.delivered,
-                failures: ["": endpoint.failed],
+                failures: endpoint.failed,
                 at: now
             )
         }
@@ -180,19 +184,15 @@ package final class NodeReporter {
 private struct SampledResults {
     private(set) var results = RecentResults()
     private var successes: UInt64 = 0
-    private var failures: [String: UInt64] = [:]
+    private var failures: UInt64 = 0
 
-    /// Takes the totals, those of failures by reason.
-    mutating func sample(successes: UInt64, failures: [String: UInt64], at time: Int64) {
+    /// Takes the totals.
+    mutating func sample(successes: UInt64, failures: UInt64 = 0, at time: Int64) {
         func growth(from old: UInt64, to new: UInt64) -> Range<Int> {
             0..<Int(min(new - min(old, new), UInt64(RecentResults.length)))
         }
         for _ in growth(from: self.successes, to: successes) { results.succeeded(at: time) }
-        for (reason, total) in failures {
-            for _ in growth(from: self.failures[reason] ?? 0, to: total) {
-                results.failed(reason, at: time)
-            }
-        }
+        for _ in growth(from: self.failures, to: failures) { results.failed("", at: time) }
         self.successes = successes
         self.failures = failures
     }

@@ -11,7 +11,10 @@ struct NodeReportTests {
         local.disputes["login"] = "va_1"
         var report = NodeReport()
         report.findings = Diagnosis.findings(of: local)
-        report.opens = RecentResults(successes: [-7], failures: [.init(time: 0, reason: "401")])
+        report.opens = RecentResults(
+            successes: [-7],
+            failures: [.init(time: 0, reason: "401", person: "5f0c2a9e")]
+        )
         report.checks["bank"] = report.opens
         report.deliveries["crm"] = RecentResults()
         report.fingerprints = ["settings": "1"]

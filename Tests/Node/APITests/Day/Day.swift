@@ -20,9 +20,11 @@ final class Day {
     private(set) var violations: [String] = []
     /// The habits, chores, events and incidents that were played.
     private(set) var drawn: Set<String> = []
+    private let seed: UInt64
     private var random: SeededGenerator
 
     init(seed: UInt64) throws {
+        self.seed = seed
         random = SeededGenerator(seed: seed)
         cluster = try VirtualCluster(nodes: 3, timers: "")
         agenda = Agenda(cluster)
@@ -50,7 +52,12 @@ final class Day {
         for person in traffic.people { person.judge(outcomes: outcomes, alerts: alerts) }
         webhooks.judge(outcomes)
         if idles { try agenda.run(for: FindingOracle.memorySeconds + DayFlow.expirySeconds) }
-        if chance(percent: 40) { try pick(Incident.allCases).play(on: self) }
+        // Consecutive seeds play every incident in every setting.
+        let (turn, incident) = seed.quotientAndRemainder(
+            dividingBy: UInt64(Incident.allCases.count)
+        )
+        let settings = Incident.Setting.allCases
+        try Incident.allCases[Int(incident)].play(on: self, settings[Int(turn) % settings.count])
     }
 
     func note(_ event: String) { events.append("\(time): \(event)") }

@@ -77,7 +77,16 @@ final class DayOperator {
     private func copyFiles(to node: Int) throws {
         guard copies.updateValue(files, forKey: node) != files else { return }
         try cluster.edit(cluster.configuration(of: node)) {
-            $0.split(separator: "flows: {")[0] + files.text + "}"
+            let head = $0.split(separator: "flows: {")[0]
+                .replacing(
+                    /allowed_prefixes: \[.*?\]/,
+                    with: "allowed_prefixes: ['\(files.allowedPrefix)']"
+                )
+                .replacing(
+                    /calls_per_second: \d+/,
+                    with: "calls_per_second: \(files.callsPerSecond)"
+                )
+            return head + files.text + "}"
         }
     }
 

@@ -39,6 +39,8 @@ struct DaySettings: Equatable {
     var webhooks: [Team: [DayFlow]] = [
         .bank: [.login, .pin, .transfer, .payment, .device, .legacy], .shop: [.otp, .app],
     ]
+    var allowedPrefix = "+1"
+    var callsPerSecond = 100
 
     func sends(_ flow: DayFlow, to team: Team) -> Bool { webhooks[team]?.contains(flow) == true }
 

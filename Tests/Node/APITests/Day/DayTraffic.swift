@@ -70,11 +70,8 @@ final class DayTraffic {
     private func batch(in flow: DayFlow) throws {
         let isDialled = day.chance(percent: 50)
         for _ in 0..<day.pick([30, 60, 100]) {
-            try add(
-                flow,
-                day.chance(percent: 15) ? .doesNotAnswer : habit(in: flow),
-                isDialled: isDialled
-            )
+            let habit = day.chance(percent: 15) ? .doesNotAnswer : habit(in: flow)
+            try add(flow, habit.asksForAttempts ? .passes : habit, isDialled: isDialled)
         }
     }
 

@@ -6,16 +6,19 @@ final class Person {
     enum Habit: CaseIterable {
         case passes, mistypesOnce, slipsOnFraudDigit, pausesInEntry, hesitates,
             keysSpokenCodeIntoPhone
-        case doesNotAnswer, hangsUp, asksAgainAndAgain
+        case doesNotAnswer, hangsUp, asksAgainAndAgain, mistypesNumber
         /// A thief has started the request.
         case reportsAndHangsUp, reportsAndConfirms
 
         var isVictim: Bool { self == .reportsAndHangsUp || self == .reportsAndConfirms }
         var followsPrompts: Bool { !isVictim && self != .doesNotAnswer && self != .hangsUp }
 
+        /// Only somebody who has started the request themselves does that, so nobody in a team's batch.
+        var asksForAttempts: Bool { self == .asksAgainAndAgain || self == .mistypesNumber }
+
         func fits(_ flow: DayFlow) -> Bool {
             switch self {
-            case .passes, .doesNotAnswer: true
+            case .passes, .doesNotAnswer, .mistypesNumber: true
             case .mistypesOnce, .hesitates, .hangsUp: flow != .app
             case .slipsOnFraudDigit: flow.needsPoundToReport
             case .pausesInEntry: ![.app, .otp, .payment].contains(flow)
@@ -66,6 +69,20 @@ final class Person {
     // MARK: The open
 
     func arrive() throws {
+        try mistypeNumber(times: habit == .mistypesNumber ? Self.furtherRequests : 0)
+    }
+
+    /// Each request has a new attempt ID, and a number in a country that is not allowed.
+    private func mistypeNumber(times: Int) throws {
+        guard times > 0 else { return try open() }
+        let body =
+            #"{"flow":"app","subject":"s\#(number)","dial":{"to":"+4420794600\#(10 + times)"}}"#
+        try day.backend.open("\(attempt)_\(times)", in: .app, body) { [unowned self] _ in
+            day.agenda.after(0.5) { [unowned self] in try mistypeNumber(times: times - 1) }
+        }
+    }
+
+    private func open() throws {
         let dial = isDialled ? #","dial":{"to":"+1500\#(5_000_000 + number)"}"# : ""
         let members =
             #""flow":"\#(flow)","subject":"s\#(number)","targets":{"verified":"\#(Phone.verifiedTarget)"}\#(challenge())"#

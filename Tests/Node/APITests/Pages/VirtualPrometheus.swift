@@ -58,35 +58,29 @@ final class VirtualPrometheus {
     /// Sorted by their start.
     func pages() throws -> [Page] {
         var pages: [Page] = []
-        var time = start
-        // A query that expects nothing makes promtool print what fires at that time.
-        for line in try evaluate() {
-            if let match = line.firstMatch(of: /time: (?:(\d+)h)?(?:(\d+)m)?(\d+)s/) {
-                let parts = [match.1, match.2, match.3].map { Double($0 ?? "0") ?? 0 }
-                time = start + parts.reduce(0) { $0 * 60 + $1 }
+        // A query that expects nothing makes promtool print each alert that fires, here with the time as its value.
+        for match in try evaluate().matches(of: /alertname="(\w+)"[^}]*\} ([\d.E+]+)/) {
+            let alert = String(match.1)
+            let time = try start + #require(Double(match.2))
+            let earlier = pages.lastIndex {
+                $0.alert == alert && time - $0.end < 2 * Self.intervalSeconds - 1
             }
-            guard line.contains("got:") else { continue }
-            for alert in line.matches(of: /alertname="(\w+)"/).map({ String($0.1) }) {
-                let earlier = pages.lastIndex {
-                    $0.alert == alert && $0.end + Self.intervalSeconds + 1 > time
-                }
-                if let earlier {
-                    pages[earlier].end = time
-                } else {
-                    pages.append(Page(alert: alert, start: time, end: time))
-                }
+            if let earlier {
+                pages[earlier].end = time
+            } else {
+                pages.append(Page(alert: alert, start: time, end: time))
             }
         }
         return pages
     }
 
-    private func evaluate() throws -> [String] {
+    private func evaluate() throws -> String {
         let root = FileManager.default.currentDirectoryPath
         let rules = try String(contentsOfFile: Self.rules, encoding: .utf8)
         let queries = (0..<scrapes[1, default: []].count).map {
             let seconds = Int(Double($0) * Self.intervalSeconds)
             return
-                #"{eval_time: \#(seconds)s, expr: 'ALERTS{alertstate="firing",severity="critical"}'}"#
+                #"{eval_time: \#(seconds)s, expr: 'timestamp(ALERTS{alertstate="firing",severity="critical"})'}"#
         }
         let interval = "\(Int(Self.intervalSeconds))s"
         let test = """
@@ -112,7 +106,7 @@ final class VirtualPrometheus {
             output.contains("SUCCESS") || output.contains("got:"),
             "\(output) \(child.lastWords)"
         )
-        return output.split(separator: "\n").map(String.init)
+        return output
     }
 
     /// A series that is always 0 is left out, because no critical alert tells it from a missing one.
