@@ -46,7 +46,7 @@ extension Diagnosis {
                 : "find out where the calls fail",
             command: isExplained
                 ? carriers.first { $0.lastFailure != nil }.map(testCommand)
-                : "verdict summary --since 30m --by flow,cause",
+                : "verdict summary --since 3h --by flow,cause",
             subject: flow
         )
     }
