@@ -28,6 +28,7 @@ from cluster import NODES, Cluster, local_cluster, substitute, wait_until
 CODE = "48291377"
 TARGET = "https://bank.example/ok"
 SUBJECT = "ann-8472"
+EXAMPLES = Path("cluster/examples")
 USER = pwd.getpwuid(os.getuid()).pw_name
 GROUP = grp.getgrgid(os.getgid()).gr_name
 
@@ -48,7 +49,9 @@ def support_listener(cluster: Cluster) -> dict[str, str]:
     return {"127.0.0.1:8444": f"127.0.0.1:{support_port(cluster)}", "10.8.0.0/16": "127.0.0.1/32"}
 
 
-def start_haproxy(cluster: Cluster, certificate: Path, key: Path, changes: dict[str, str] | None = None) -> None:
+def start_haproxy(
+    cluster: Cluster, certificate: Path, key: Path, changes: dict[str, str] | None = None, examples: Path = EXAMPLES
+) -> None:
     both = cluster.directory / "front-with-key.pem"
     both.write_text(certificate.read_text() + key.read_text())
     local = {
@@ -60,11 +63,11 @@ def start_haproxy(cluster: Cluster, certificate: Path, key: Path, changes: dict[
         **support_listener(cluster),
     } | (changes or {})
     path = cluster.directory / "haproxy.cfg"
-    path.write_text(substitute(Path("cluster/examples/haproxy.cfg").read_text(), local | cluster.addresses))
+    path.write_text(substitute((examples / "haproxy.cfg").read_text(), local | cluster.addresses))
     cluster.run("balancer", "haproxy", "-db", "-f", path)
 
 
-def start_nginx(cluster: Cluster, certificate: Path, key: Path) -> None:
+def start_nginx(cluster: Cluster, certificate: Path, key: Path, examples: Path = EXAMPLES) -> None:
     kinds = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
     local = {
         "user www-data": f"user {USER} {GROUP}",
@@ -78,7 +81,7 @@ def start_nginx(cluster: Cluster, certificate: Path, key: Path) -> None:
         **support_listener(cluster),
     }
     path = cluster.directory / "nginx.conf"
-    path.write_text(substitute(Path("cluster/examples/nginx.conf").read_text(), local | cluster.addresses))
+    path.write_text(substitute((examples / "nginx.conf").read_text(), local | cluster.addresses))
     cluster.run("balancer", "nginx", "-e", "stderr", "-c", path, "-g", "daemon off;")
 
 

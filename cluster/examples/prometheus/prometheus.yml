@@ -11,6 +11,7 @@ scrape_configs:
     scheme: https
     tls_config:
       ca_file: ca.pem
-      server_name: verdict.internal # every node's certificate has this name
+      # Every node's certificate has this name. With your own CA, replace it: see docs/operate/certificates.md.
+      server_name: verdict.internal
     static_configs:
       - targets: ["10.0.1.1:8443", "10.0.2.1:8443", "10.0.3.1:8443"]
