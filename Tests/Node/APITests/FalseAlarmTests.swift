@@ -40,7 +40,7 @@ struct FalseAlarmTests {
     @Test(
         "refusals of one subject, number or ID",
         arguments: [
-            #"{"flow":"once","subject":"ann"}"#, #"{"flow":"app","dial":{"to":"+15005550006"}}"#,
+            #"{"flow":"gone","subject":"ann"}"#, #"{"flow":"app","dial":{"to":"+15005550006"}}"#,
             #"{"flow":"app","dial":{"to":"+442079460000"}}"#, #"{"flow":"app","dial":{"to":"12"}}"#,
             #"{"flow":"app","dial":{"to":"+15005550006","extension":"x y"}}"#, nil,
         ]
@@ -48,9 +48,7 @@ struct FalseAlarmTests {
     func isolatedRefusals(body: String?) throws {
         try withCluster(starts: false) { cluster in
             try cluster.configure([cluster.carrier(201, #"{"sid":"CA1"}"#)])
-            try cluster.start(
-                flows: "once: { kind: 'confirm', max_attempts: { count: 1, seconds: 600 } }"
-            )
+            try cluster.startAll()
             for number in 0..<20 {
                 let attempt = body == nil ? "va_0" : "va_\(number)"
                 let response = try cluster.open(
@@ -65,6 +63,34 @@ struct FalseAlarmTests {
             for number in 1...6 {
                 #expect(try cluster.criticalCodes() == [])
                 _ = try cluster.open("other_\(number)", at: 2, body: #"{"flow":"gone"}"#)
+            }
+            #expect(try cluster.criticalCodes() == ["opens_refused"])
+        }
+    }
+
+    @Test("a batch that is run again meets the limits of its subjects")
+    func repeatedBatch() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(
+                flows: "once: { kind: 'confirm', max_attempts: { count: 1, seconds: 600 } }"
+            )
+            for status in [201, 429] {
+                for number in 0..<12 {
+                    let body = #"{"flow":"once","subject":"s\#(number)"}"#
+                    let response = try cluster.open("va_\(status)_\(number)", at: 1, body: body)
+                    #expect(response.status == status)
+                }
+            }
+            cluster.replicas.run(for: .seconds(60))
+            #expect(try cluster.criticalCodes() == [])
+        }
+    }
+
+    @Test("a backend with a wrong token repeats its first open")
+    func stuckBackend() throws {
+        try withCluster { cluster in
+            for _ in 0..<7 {
+                _ = try cluster.send("PUT", "/v1/attempts/va_1", at: 2, token: "a-revoked-token")
             }
             #expect(try cluster.criticalCodes() == ["opens_refused"])
         }
@@ -104,7 +130,7 @@ struct FalseAlarmTests {
     @Test("only other nodes get a refused person's hash, which depends on the cluster's key")
     func hashOfPerson() throws {
         var hashes: Set<String> = []
-        for key in [SecretsFixture.key, String(SecretsFixture.key.reversed())] {
+        for key in [SecretsFixture.key, String(repeating: "c7", count: 32)] {
             try withCluster(starts: false) { cluster in
                 try cluster.edit(cluster.secretsFile) {
                     $0.replacing(/digest_key: "\w+"/, with: "digest_key:  '\(key)'")

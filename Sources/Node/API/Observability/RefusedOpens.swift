@@ -9,13 +9,16 @@ import Verification
 /// It keeps only a keyed hash of each, which goes to the other nodes and nowhere else.
 package struct RefusedOpens {
     package struct Refusal {
-        package let person: String
+        /// `nil` if the client is unknown; each such refusal counts.
+        package let person: String?
         package let status: Int
         package let time: Instant
     }
 
     /// As many as the finding needs.
     private static let maxPeople = 7
+    /// These show that the flow's rules work, as when a batch is run again.
+    private static let limitsOfSubject: Set<Problem.Kind> = [.subjectLocked, .attemptLimit]
 
     /// One for each person, oldest first.
     package private(set) var newest: [Refusal] = []
@@ -27,11 +30,14 @@ package struct RefusedOpens {
         // Any scanner sends requests without this header, while a backend's empty token leaves it in place.
         guard let request = exchange.request, request.headers.firstBytes("authorization") != nil
         else { return }
-        // A stranger's body is not worth parsing.
-        let body = exchange.client == nil ? nil : try? FormBody.parse(request)
-        let name = body.flatMap(Self.person(in:)) ?? "attempt \(exchange.route.attempt.text)"
-        let person = keys.personMark(name)
-        newest.removeAll { $0.person == person }
+        if Self.limitsOfSubject.contains(problem.kind) { return }
+        var person: String?
+        // A wrong token is the backend's fault, even if it repeats one open.
+        if exchange.client != nil {
+            let name = (try? FormBody.parse(request)).flatMap(Self.person(in:))
+            person = keys.personMark(name ?? "attempt \(exchange.route.attempt.text)")
+            newest.removeAll { $0.person == person }
+        }
         if newest.count == Self.maxPeople { newest.removeFirst() }
         newest.append(Refusal(person: person, status: problem.status, time: now))
     }

@@ -71,7 +71,8 @@ final class DayTraffic {
         let isDialled = day.chance(percent: 50)
         for _ in 0..<day.pick([30, 60, 100]) {
             let habit = day.chance(percent: 15) ? .doesNotAnswer : habit(in: flow)
-            try add(flow, habit.asksForAttempts ? .passes : habit, isDialled: isDialled)
+            // A team has its customers' numbers on file.
+            try add(flow, habit == .mistypesNumber ? .passes : habit, isDialled: isDialled)
         }
     }
 

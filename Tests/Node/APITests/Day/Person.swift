@@ -13,9 +13,6 @@ final class Person {
         var isVictim: Bool { self == .reportsAndHangsUp || self == .reportsAndConfirms }
         var followsPrompts: Bool { !isVictim && self != .doesNotAnswer && self != .hangsUp }
 
-        /// Only somebody who has started the request themselves does that, so nobody in a team's batch.
-        var asksForAttempts: Bool { self == .asksAgainAndAgain || self == .mistypesNumber }
-
         func fits(_ flow: DayFlow) -> Bool {
             switch self {
             case .passes, .doesNotAnswer, .mistypesNumber: true
