@@ -217,6 +217,25 @@ struct WebhookReloadTests {
         }
     }
 
+    @Test("taking a new flow back from every node logs where a replay must begin")
+    func flowTakenBack() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            let leader = try cluster.leader()
+            let canary = try cluster.followers()[0]
+            let old = try cluster.text(of: cluster.configuration(of: canary))
+            try cluster.decide("own", flow: "app")
+            try cluster.rollOutFreshFlow(to: [canary])
+            try cluster.decide("early", flow: "fresh", at: canary)
+            cluster.replicas.run(for: .seconds(5))
+            #expect(try !cluster.log(leader).contains("passed over"))
+            try cluster.edit(cluster.configuration(of: canary)) { _ in old }
+            try cluster.reload(canary)
+            cluster.replicas.run(for: .seconds(5))
+            #expect(try cluster.log(leader).contains(/items=1 from=1 .*no node lists their flow/))
+        }
+    }
+
     @Test("another team's new flow delays nothing, and leaves nothing behind")
     func otherTeam() throws {
         try withCluster(starts: false) { cluster in
@@ -244,7 +263,9 @@ struct WebhookReloadTests {
             #expect(cluster.posted() == ["refused"])
             try cluster.decide("own", flow: "app", at: leader)
             #expect(cluster.posted() == ["refused", "own"])
-            #expect(try cluster.log(leader).contains(/were passed over.* from=10000 peer=\d/))
+            #expect(
+                try cluster.log(leader).contains(/were passed over.* from=10000 .*silent node \d/)
+            )
             let finding = try cluster.findings(at: other).first { $0.code == "reload_needed" }
             #expect(finding?.text.contains("node \(silent) has not said") == true)
             try cluster.start(silent)

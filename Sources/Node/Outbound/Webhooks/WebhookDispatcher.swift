@@ -35,11 +35,17 @@ package struct WebhookDispatcher {
         case gone
     }
 
-    /// Items that were passed over, although a silent member may list their flow.
+    /// Items that were passed over, although they may be meant for this webhook.
     struct UnkeptItems {
-        let firstSequence: UInt64
-        let silentMember: NodeID
-        var items: UInt64 = 0
+        private(set) var firstSequence = UInt64.max
+        private(set) var items: UInt64 = 0
+        /// It may list their flow; `nil` if they had waited, and no member lists it.
+        var silentMember: NodeID?
+
+        mutating func add(_ sequence: UInt64) {
+            firstSequence = min(firstSequence, sequence)
+            items += 1
+        }
     }
 
     /// Bounds the replicated state: with so many retries pending, a new item that fails holds the next for a minute.
@@ -69,7 +75,7 @@ package struct WebhookDispatcher {
     private var lastID: UInt64 = 0
     /// Nil unless this node leads.
     private var session: Session?
-    private var unkept: UnkeptItems?
+    private var unkept = UnkeptItems()
 
     /// The leader's view, which is ahead of the committed state.
     private struct Session {
@@ -213,9 +219,12 @@ package struct WebhookDispatcher {
     }
 
     /// Those since the last call.
-    mutating func takeUnkeptItems() -> UnkeptItems? { unkept.take() }
+    mutating func takeUnkeptItems() -> UnkeptItems {
+        defer { unkept = UnkeptItems() }
+        return unkept
+    }
 
-    var hasUnkeptItems: Bool { unkept != nil }
+    var hasUnkeptItems: Bool { unkept.items > 0 }
 
     /// Records how a try ended; one from before a change of leader or an operator's action is ignored.
     package mutating func finish(_ id: UInt64, _ outcome: Outcome, at now: Instant) {
@@ -334,7 +343,7 @@ package struct WebhookDispatcher {
             case .passOver, nil:
                 dropped.insert(retry.sequence)
                 session.freeTries[retry.sequence] = nil
-                if items.isEmpty { session.state.skipped += 1 }
+                if items.isEmpty { session.state.skipped += 1 } else { unkept.add(retry.sequence) }
             }
         }
         session.nextRetryAt = WallTime(milliseconds: next)
@@ -374,9 +383,8 @@ package struct WebhookDispatcher {
                 switch routing.choice(for: item) {
                 case .send: deliveries.append(begin(item, isRetry: false, &session))
                 case .awaitAnnouncement(let member) where waiting >= Self.maxItemsForSilentMember:
-                    unkept =
-                        unkept ?? UnkeptItems(firstSequence: item.sequence, silentMember: member)
-                    unkept?.items += 1
+                    unkept.add(item.sequence)
+                    unkept.silentMember = member
                 case .awaitReload, .awaitAnnouncement:
                     session.schedule(item.sequence, at: WebhookState.Retry.never.milliseconds)
                     waiting += 1

@@ -153,16 +153,17 @@ package final class WebhookEndpoint {
     }
 
     private func warnOfUnkeptItems(at now: Instant) {
-        guard dispatcher.hasUnkeptItems, unkeptLines.allows(at: now),
-            let unkept = dispatcher.takeUnkeptItems()
-        else { return }
+        guard dispatcher.hasUnkeptItems, unkeptLines.allows(at: now) else { return }
+        let unkept = dispatcher.takeUnkeptItems()
+        let cause =
+            unkept.silentMember.map { "too many items wait for the silent node \($0.number)" }
+            ?? "no node lists their flow any more"
         host.log.warning(
             "webhook",
-            "too many items wait for a silent member, so items of flows that this node lacks were passed over; if that member lists them, send them with verdict webhook replay --from",
+            "items of flows that this node lacks were passed over; if this webhook should get them, list their flow and run verdict webhook replay --from",
             [
                 "webhook": .text(settings.name), "items": .count(unkept.items),
-                "from": .count(unkept.firstSequence),
-                "peer": .number(Int64(unkept.silentMember.number)),
+                "from": .count(unkept.firstSequence), "cause": .text(cause),
             ]
         )
     }
