@@ -2421,6 +2421,9 @@ components:
                 type: [boolean, "null"]
                 description: Whether from has heard from to in the last two seconds; null if from is unreachable.
               round_trip_ms: { type: [number, "null"], description: The shortest recent round trip; null unless up. }
+              tls_error:
+                type: string
+                description: Why the answering node's last try to connect has failed in TLS; absent otherwise.
         leader: { type: [integer, "null"] }
         term: { type: integer }
         node: { type: integer, description: The node that answers. }

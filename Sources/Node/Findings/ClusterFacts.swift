@@ -59,6 +59,8 @@ package struct ClusterFacts: Sendable {
     package var nodes: [Node] = []
     /// Whether one node hears another, where that is known.
     package var links: [(from: Int, to: Int, isUp: Bool)] = []
+    /// Why a node's last try to connect to another has failed in TLS, where that is known.
+    package var tlsErrors: [(from: Int, to: Int, reason: String)] = []
     /// The nodes of the cluster file that do not respond; an emptied node knows only the founders.
     package var silentListedNodes: [Int] = []
     /// The node of a membership change in progress.
@@ -78,6 +80,14 @@ package struct ClusterFacts: Sendable {
     /// Whether anybody is known to hear it.
     func isHeard(_ node: Node) -> Bool {
         node.isReachable || links.contains { $0.to == node.number && $0.isUp }
+    }
+
+    /// The TLS errors of some links, as a phrase that continues a finding; `nil` if there are none.
+    func tlsCause(where isMeant: (_ from: Int, _ to: Int) -> Bool) -> String? {
+        let causes = tlsErrors.filter { isMeant($0.from, $0.to) }.map {
+            "node \($0.from) to node \($0.to): \($0.reason)"
+        }
+        return causes.isEmpty ? nil : " (\(causes.joined(separator: "; ")))"
     }
 
     /// Pairs of running members of which one does not hear the other.

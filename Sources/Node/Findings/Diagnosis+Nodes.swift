@@ -141,6 +141,9 @@ extension Diagnosis {
                 (refusal.by.map { ", refused by node \($0)" } ?? "") + ": \(refusal.reason)",
                 remedy: "see \"A node is excluded\" in docs/operate/troubleshoot-nodes.md"
             )
+        } else if !cluster.isHeard(node), let cause = cluster.tlsCause(where: { $1 == node.number })
+        {
+            found.add(.nodeUnreachable, .warning, " cannot be reached\(cause)", remedy: tlsRemedy)
         } else if !cluster.isHeard(node), cluster.nodes.contains(where: \.isReachable) {
             let region = node.region.map { " in \($0)" } ?? ""
             let address = node.http.map { " at \($0)" } ?? ""

@@ -5,6 +5,7 @@ package enum Diagnosis {
     /// A night without running is not worth a note.
     package static let notableDelaySeconds: UInt64 = 86_400
     private static let levelOfClockConfirmation = 6
+    static let tlsRemedy = "check the nodes' certificates, and that each peer_tls.ca has their CA"
     /// Their remedies would mislead while no cluster is founded.
     private static let effectsOfBootstrapWait = [
         FindingCode.noLeader, .noMajority, .upgradeUnfinished, .nodeUnhealthy, .opensRefused,
@@ -111,13 +112,14 @@ package enum Diagnosis {
     }
 
     private static func links(of cluster: ClusterFacts) -> [Finding] {
-        cluster.brokenLinks.map {
-            Finding(
+        cluster.brokenLinks.map { pair in
+            let cause = cluster.tlsCause { pair.contains($0) && pair.contains($1) }
+            return Finding(
                 .linkBroken,
                 .warning,
-                "the link between nodes \($0[0]) and \($0[1]) is broken",
-                remedy: "check the network and the peer port's firewall",
-                subject: "\($0)"
+                "the link between nodes \(pair[0]) and \(pair[1]) is broken" + (cause ?? ""),
+                remedy: cause == nil ? "check the network and the peer port's firewall" : tlsRemedy,
+                subject: "\(pair)"
             )
         }
     }

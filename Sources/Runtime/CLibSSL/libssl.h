@@ -39,10 +39,35 @@ static inline int clibssl_verify(
     return code;
 }
 
-static inline STACK_OF(X509) *clibssl_own_chain(SSL_CTX *context) {
-    STACK_OF(X509) *chain = NULL;
-    SSL_CTX_get0_chain_certs(context, &chain);
-    return chain;
+/// The certificate with this index in the other end's verified chain, or NULL; the caller frees it with X509_free.
+static inline X509 *clibssl_copy_verified(const SSL *session, int index) {
+    X509 *certificate = sk_X509_value(SSL_get0_verified_chain(session), index);
+    return certificate && X509_up_ref(certificate) ? certificate : NULL;
+}
+
+/// Whether the bytes begin with a certificate in DER.
+static inline int clibssl_is_der(const unsigned char *bytes, long count) {
+    X509 *certificate = d2i_X509(NULL, &bytes, count);
+    X509_free(certificate);
+    return certificate != NULL;
+}
+
+/// Whether any PEM block holds PKCS #7, whatever its label says.
+static inline int clibssl_has_pkcs7(BIO *input) {
+    char *label, *header;
+    unsigned char *data;
+    long count;
+    int found = 0;
+    while (!found && PEM_read_bio(input, &label, &header, &data, &count)) {
+        const unsigned char *start = data;
+        PKCS7 *message = d2i_PKCS7(NULL, &start, count);
+        found = message != NULL;
+        PKCS7_free(message);
+        OPENSSL_free(label);
+        OPENSSL_free(header);
+        OPENSSL_free(data);
+    }
+    return found;
 }
 
 /// The name of the context's cipher suite with this index, or NULL.

@@ -14,8 +14,6 @@ package struct FileWatch {
     private var read, seen: [[Int]]
     private var nextCheck = Instant(nanoseconds: 0)
     private var checksSinceRead = 0
-    /// Whether the files were bad when they were last read.
-    package var hasFailed = false
 
     /// Make it before reading the files, so that no change is missed.
     package init(_ paths: [String]) {
@@ -24,11 +22,11 @@ package struct FileWatch {
         seen = read
     }
 
-    /// Whether the files are still the ones that were read successfully.
-    package var isInUse: Bool { !hasFailed && paths.map(Self.version) == read }
+    /// Whether the files are still the ones that were read last.
+    package var isUnchanged: Bool { paths.map(Self.version) == read }
 
-    /// If this returns true, the caller must read the files.
-    package mutating func isDue(at now: Instant) -> Bool {
+    /// If this returns true, the caller must read the files; `hasFailed` says that they were bad the last time.
+    package mutating func isDue(at now: Instant, hasFailed: Bool) -> Bool {
         guard nextCheck <= now else { return false }
         nextCheck = now.advanced(by: Self.interval)
         checksSinceRead += 1

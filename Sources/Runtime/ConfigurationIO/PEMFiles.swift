@@ -6,40 +6,61 @@ package import TLS
 /// Reads certificates and keys; each error names its file.
 package enum PEMFiles {
     package static func certificates(_ path: String) throws(ConfigurationError) -> [Certificate] {
+        var skipped: [ConfigurationError.Finding] = []
+        return try certificates(path, skipped: &skipped)
+    }
+
+    /// Adds a finding to `skipped` if a part of the file has no effect.
+    package static func certificates(_ path: String, skipped: inout [ConfigurationError.Finding])
+        throws(ConfigurationError) -> [Certificate]
+    {
         let bytes = try ConfigurationFile(reading: path).bytes
-        return try blaming(path) { () throws(TLSError) in try Certificate.all(inPEM: bytes) }
+        let found = try blaming(path) { () throws(TLSError) in try Certificate.all(inPEM: bytes) }
+        if Certificate.hasDER(bytes) {
+            let problem =
+                "has a certificate in DER, which is ignored; convert it with openssl x509 -inform der"
+            skipped.append(.init(file: path, problem: problem))
+        }
+        return found
     }
 
     /// A certificate that is valid now, with the key that belongs to it.
     package static func identity(certificate: String, key: String) throws(ConfigurationError)
         -> TLSIdentity
     {
-        let chain = try certificates(certificate)
+        let identity = try identity(certificates(certificate), from: certificate, key: key)
+        try checkDates(of: identity.certificate, from: certificate)
+        return identity
+    }
+
+    /// The certificates of a file with their key, whatever their dates.
+    package static func identity(_ chain: [Certificate], from certificate: String, key: String)
+        throws(ConfigurationError) -> TLSIdentity
+    {
         let bytes = try ConfigurationFile(reading: key, isSecret: true).bytes
-        let identity = try blaming(key) { () throws(TLSError) in
+        return try blaming(key) { () throws(TLSError) in
             guard let identity = TLSIdentity(chain: chain, key: try PrivateKey(pem: bytes)) else {
                 throw TLSError("does not match the certificate \(certificate)")
             }
             return identity
         }
-        let (from, until) = (identity.certificate.validFrom, identity.certificate.validUntil)
+    }
+
+    package static func checkDates(of certificate: Certificate, from path: String)
+        throws(ConfigurationError)
+    {
         let now = Int(Clock.wallMilliseconds() / 1000)
-        return try blaming(certificate) { () throws(TLSError) in
-            guard now < until else { throw TLSError("expired at \(time(until)); renew it") }
-            guard from <= now else {
+        try blaming(path) { () throws(TLSError) in
+            guard now < certificate.validUntil else {
+                throw TLSError("expired at \(time(certificate.validUntil)); renew it")
+            }
+            guard certificate.validFrom <= now else {
                 throw TLSError(
-                    "is not valid before \(time(from)); check this host's clock",
+                    "is not valid before \(time(certificate.validFrom)); check this host's clock",
                     isTemporary: true
                 )
             }
-            return identity
         }
-    }
-
-    package static func identity(_ files: TLSSettings.KeyPair) throws(ConfigurationError)
-        -> TLSIdentity
-    {
-        try identity(certificate: files.certificate, key: files.key)
     }
 
     package static func time(_ secondsSinceEpoch: Int) -> String {
@@ -49,12 +70,12 @@ package enum PEMFiles {
     package static func blaming<Value>(_ path: String, _ body: () throws(TLSError) -> Value)
         throws(ConfigurationError) -> Value
     {
-        do {
-            return try body()
-        } catch {
-            var blamed = ConfigurationError([.init(file: path, problem: error.description)])
-            blamed.isTemporary = error.isTemporary
-            throw blamed
-        }
+        do { return try body() } catch { throw blame(path, for: error) }
+    }
+
+    package static func blame(_ path: String, for error: TLSError) -> ConfigurationError {
+        var blamed = ConfigurationError([.init(file: path, problem: error.description)])
+        blamed.isTemporary = error.isTemporary
+        return blamed
     }
 }

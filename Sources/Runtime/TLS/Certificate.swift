@@ -16,9 +16,16 @@ internal import Text
             found.append(unsafe Certificate(owning: pointer))
         }
         let isAtEnd = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE
-        try require(isAtEnd, "has a broken certificate")
+        guard isAtEnd else {
+            let reason = TLSError.takeReason()
+            throw TLSError(hasPKCS7(bytes) ? pkcs7Advice : "has a broken certificate: \(reason)")
+        }
         ERR_clear_error()
-        guard !found.isEmpty else { throw TLSError("has no certificate in PEM format") }
+        guard !found.isEmpty else {
+            throw TLSError(
+                hasDER(bytes) ? derAdvice : "has no certificate in PEM format"
+            )
+        }
         let blocks = certificateBlocks(in: bytes)
         guard found.count >= blocks else {
             throw TLSError(
@@ -27,6 +34,32 @@ internal import Text
             )
         }
         return found
+    }
+
+    private static let pkcs7Advice =
+        "has PKCS #7 under the label CERTIFICATE; convert it with openssl pkcs7 -print_certs"
+    private static let derAdvice =
+        "has no certificate in PEM format, but one in DER; convert it with openssl x509 -inform der"
+
+    /// Whether a file has a certificate in DER, which OpenSSL skips as if it were a comment.
+    package static func hasDER(_ bytes: [UInt8]) -> Bool {
+        defer { ERR_clear_error() }
+        // A certificate is a sequence with a length of two bytes, whose first part is a sequence too.
+        let sequence: UInt8 = 0x30
+        let longLength: UInt8 = 0x82
+        return unsafe bytes.withUnsafeBufferPointer { buffer in
+            (0..<max(0, buffer.count - 4)).contains { at in
+                unsafe buffer[at] == sequence && buffer[at + 1] == longLength
+                    && buffer[at + 4] == sequence
+                    && clibssl_is_der(buffer.baseAddress?.advanced(by: at), buffer.count - at) == 1
+            }
+        }
+    }
+
+    private static func hasPKCS7(_ bytes: [UInt8]) -> Bool {
+        let buffer = MemoryBuffer(bytes)
+        defer { withExtendedLifetime(buffer) { ERR_clear_error() } }
+        return unsafe clibssl_has_pkcs7(buffer.pointer) == 1
     }
 
     /// OpenSSL silently skips a block that is indented or of another type.
@@ -65,7 +98,11 @@ internal import Text
     package func mismatch(with expected: [String]) -> String? {
         let own = uris + hosts.map { $0.lowercased() }
         guard !own.contains(where: expected.contains) else { return nil }
-        return "is for \(own.first ?? "no node"), not \(expected.joined(separator: " or "))"
+        let wanted = expected.joined(separator: " or ")
+        guard let first = own.first else {
+            return "lacks the subject alternative name \(wanted), and a common name does not count"
+        }
+        return "is for \(first), not \(wanted)"
     }
 
     private func names(_ type: Int32) -> [[UInt8]] {

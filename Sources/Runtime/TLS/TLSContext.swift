@@ -31,9 +31,19 @@ internal import CLibSSL
     /// For HTTPS clients; without `authorities` it trusts the system's.
     package static func client(trusting authorities: [Certificate]?) throws(TLSError) -> TLSContext
     {
+        try client(TrustStore(authorities), presenting: nil)
+    }
+
+    /// For HTTPS clients that show `identity` to a server that asks for a certificate.
+    package static func client(_ authorities: TrustStore, presenting identity: TLSIdentity?)
+        throws(TLSError) -> TLSContext
+    {
         let context = try TLSContext(minimumVersion: TLS1_2_VERSION)
-        if authorities == nil { unsafe SSL_CTX_set_default_verify_paths(context.pointer) }
-        try context.trust(authorities ?? [])
+        context.trust(authorities)
+        guard let identity else { return context }
+        try context.present(identity)
+        // Under TLS 1.3, a server that demands a certificate for one path asks only after the request.
+        unsafe SSL_CTX_set_post_handshake_auth(context.pointer, 1)
         return context
     }
 
@@ -42,39 +52,20 @@ internal import CLibSSL
         try TLSContext(minimumVersion: TLS1_2_VERSION)
     }
 
-    /// The ends of a connection that a certificate serves.
-    package enum End: CaseIterable, Sendable { case server, client }
-
-    /// For mutual TLS 1.3; fails if the other end would refuse `identity` at one of `ends`.
-    package static func mutual(
-        _ identity: TLSIdentity,
-        trusting authorities: [Certificate],
-        for ends: [End] = End.allCases
-    ) throws(TLSError) -> TLSContext {
+    /// For mutual TLS 1.3; a `TrialHandshake` tells whether the other end would accept `identity`.
+    package static func mutual(_ identity: TLSIdentity, trusting authorities: TrustStore)
+        throws(TLSError) -> TLSContext
+    {
         let context = try TLSContext(minimumVersion: TLS1_3_VERSION)
         try context.present(identity)
-        try context.trust(authorities)
+        context.trust(authorities)
         // No resumption: every connection shows a certificate that is valid now.
         unsafe SSL_CTX_set_num_tickets(context.pointer, 0)
         context.control(SSL_CTRL_SET_MAX_CERT_LIST, 32 * 1024)
-        let chain = unsafe clibssl_own_chain(context.pointer)
-        for end in ends {
-            let purpose = end == .server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT
-            let own = unsafe identity.certificate.pointer
-            let code = unsafe clibssl_verify(context.pointer, own, chain, purpose, 0)
-            ERR_clear_error()
-            guard code == X509_V_OK else {
-                let role = code == X509_V_ERR_INVALID_PURPOSE ? " as a \(end) certificate" : ""
-                throw TLSError(
-                    "is not accepted by the CA\(role): \(TLSError.verification(Int(code)))",
-                    isTemporary: code == X509_V_ERR_CERT_NOT_YET_VALID
-                )
-            }
-        }
         return context
     }
 
-    func present(_ identity: TLSIdentity) throws(TLSError) {
+    private func present(_ identity: TLSIdentity) throws(TLSError) {
         try require(
             unsafe SSL_CTX_use_certificate(pointer, identity.certificate.pointer) == 1
                 && SSL_CTX_use_PrivateKey(pointer, identity.key.pointer) == 1,
@@ -89,17 +80,9 @@ internal import CLibSSL
         }
     }
 
-    private func trust(_ authorities: [Certificate]) throws(TLSError) {
+    private func trust(_ authorities: TrustStore) {
         unsafe SSL_CTX_set_verify(pointer, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nil)
-        let store = unsafe SSL_CTX_get_cert_store(pointer)
-        // An intermediate authority may be the anchor, so that its parent's other certificates are not trusted.
-        unsafe X509_STORE_set_flags(store, UInt(X509_V_FLAG_PARTIAL_CHAIN))
-        for authority in authorities {
-            try require(
-                unsafe X509_STORE_add_cert(store, authority.pointer) == 1,
-                "cannot trust the CA"
-            )
-        }
+        unsafe SSL_CTX_set1_cert_store(pointer, authorities.pointer)
     }
 
     /// A new context has the system's policy; this keeps only what both policies allow.

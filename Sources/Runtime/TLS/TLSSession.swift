@@ -8,6 +8,8 @@ internal import CLibSSL
         case client(host: String)
         /// The server's certificate must have one of these URIs or hosts among its names.
         case peer(names: [String])
+        /// A client that checks no name, for a handshake with this process itself.
+        case anyServer
 
         package static func peer(uri: String) -> Role { .peer(names: [uri]) }
     }
@@ -60,6 +62,19 @@ internal import CLibSSL
         guard let certificate = unsafe SSL_get1_peer_certificate(pointer) else { return nil }
         return unsafe Certificate(owning: certificate)
     }
+
+    /// From the other end's certificate to the trusted authority; empty for a context that verifies nothing.
+    package var verifiedChain: [Certificate] {
+        guard isEstablished, verificationResult == X509_V_OK else { return [] }
+        var chain: [Certificate] = []
+        while let next = unsafe clibssl_copy_verified(pointer, Int32(chain.count)) {
+            chain.append(unsafe Certificate(owning: next))
+        }
+        return chain
+    }
+
+    /// An `X509_V_` code.
+    var verificationResult: Int { unsafe SSL_get_verify_result(pointer) }
 
     /// Whether a newer context trusts the issuer of the other end's certificate.
     package func isTrusted(by context: TLSContext) -> Bool {
@@ -163,9 +178,7 @@ internal import CLibSSL
             let reason = TLSError.takeReason()
             switch code {
             case SSL_R_CERTIFICATE_VERIFY_FAILED:
-                fail(
-                    "bad certificate: \(TLSError.verification(unsafe SSL_get_verify_result(pointer)))"
-                )
+                fail("bad certificate: \(TLSError.verification(verificationResult))")
             case SSL_R_HTTP_REQUEST, SSL_R_WRONG_VERSION_NUMBER, SSL_R_HTTPS_PROXY_REQUEST:
                 fail("received plaintext instead of TLS")
             case SSL_AD_REASON_OFFSET..<SSL_AD_REASON_OFFSET + 256:

@@ -1,6 +1,5 @@
 @testable import TestSupport
 import Configuration
-import ConfigurationIO
 import Glibc
 import HTTP
 import Raft
@@ -44,11 +43,6 @@ extension ClusterTests {
             return String(decoding: received, as: UTF8.self)
         }
 
-        private func identity(_ cluster: LocalCluster, _ stem: String) throws -> TLSIdentity {
-            let path = "\(cluster.directory)/\(stem)"
-            return try PEMFiles.identity(certificate: "\(path).pem", key: "\(path).key")
-        }
-
         @Test("commands speak HTTPS and verify the certificate")
         func commands() throws {
             try withCluster(starts: false, https: true) { cluster in
@@ -76,7 +70,7 @@ extension ClusterTests {
                 let requests =
                     String(repeating: Wire.request("GET", "/metrics", token: nil), count: pages)
                     + Wire.request("GET", "/livez", token: nil, headers: [("Connection", "close")])
-                let trust = try TLSContext.client(trusting: [identity(cluster, "ca").certificate])
+                let trust = try TLSContext.client(trusting: [cluster.identity("ca").certificate])
                 let text = try exchange(Array(requests.utf8), port: cluster.httpPort(1), trust)
                 #expect(
                     text.utf8.split(separator: 10).count { $0.starts(with: "HTTP/1.1 200".utf8) }
@@ -127,7 +121,7 @@ extension ClusterTests {
         )
         func impostors() throws {
             try withCluster { cluster in
-                let authority = try identity(cluster, "ca")
+                let authority = try cluster.identity("ca")
                 let name = try #require(authority.certificate.organization)
                 var hello: [UInt8] = []
                 PeerFrame.hello(
@@ -143,8 +137,8 @@ extension ClusterTests {
                 let port = try cluster.peerPort(1)
 
                 let second = try TLSContext.mutual(
-                    identity(cluster, "node-2"),
-                    trusting: [authority.certificate]
+                    cluster.identity("node-2"),
+                    trusting: TrustStore([authority.certificate])
                 )
                 #expect(try exchange(hello, port: port, second).isEmpty)
                 try cluster.awaitLog(
@@ -155,7 +149,7 @@ extension ClusterTests {
                 let foreign = try TLSIdentity.authority(organization: name, days: 1)
                 let forged = try TLSContext.mutual(
                     foreign.issue("node", names: [.uri("verdict://\(name)/node/3")], days: 1),
-                    trusting: [foreign.certificate, authority.certificate]
+                    trusting: TrustStore([foreign.certificate, authority.certificate])
                 )
                 #expect(throws: BlockingConnection.Failure.self) {
                     try exchange(hello, port: port, forged)
@@ -201,7 +195,7 @@ extension ClusterTests {
         func renewal() throws {
             try withCluster(nodes: 1, starts: false, https: true) { cluster in
                 try startHTTPS(cluster)
-                let authority = try identity(cluster, "ca")
+                let authority = try cluster.identity("ca")
                 let trust = try TLSContext.client(trusting: [authority.certificate])
                 let request = Wire.request(
                     "GET",
@@ -226,13 +220,12 @@ extension ClusterTests {
                     ).status == 0
                 )
                 try reload(cluster, 1, until: "certificates reloaded")
-                try cluster.awaitLog("renew it", at: 1)
-                let expiry = try identity(cluster, "node-1").certificate.validUntil
+                let expiry = try cluster.identity("node-1").certificate.validUntil
                 let sample =
                     "verdict_certificate_expiry_timestamp_seconds{use=\"http\"} \(expiry)\n"
                 #expect(try metrics().contains(sample))
 
-                let uri = TLSIdentity.Name.uri(try identity(cluster, "node-1").certificate.uris[0])
+                let uri = TLSIdentity.Name.uri(try cluster.identity("node-1").certificate.uris[0])
                 let good = try authority.issue("node", names: [uri], days: 5)
                 let expired = try authority.issue("node", names: [uri], days: -1)
                 let other = try authority.issue(

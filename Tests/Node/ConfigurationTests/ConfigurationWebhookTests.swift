@@ -43,10 +43,10 @@ struct ConfigurationWebhookTests {
         #expect(read[0].states == Set(AttemptState.allCases).subtracting([.open]))
         #expect(read[1].states == [.verified])
         #expect(read.map(\.retrySchedule.count) == [9, 0])
-        #expect(read.map(\.authority) == [nil, "etc/ca.pem"])
+        #expect(read.map(\.tls.authority) == [nil, "etc/ca.pem"])
         #expect(read.map(\.timeoutSeconds) == [15, 3])
         #expect(read.map(\.maxInFlight) == [32, 2])
-        #expect(read.map(\.files) == [[], ["etc/ca.pem", "etc/c.pem", "etc/c.key"]])
+        #expect(read.map(\.tls.keyPair?.key) == [nil, "etc/c.key"])
     }
 
     @Test(

@@ -15,7 +15,7 @@ struct SessionTests {
         let issuer = issuer ?? authority
         return try .mutual(
             issuer.issue("node", names: [.uri(uri)], days: 1),
-            trusting: [issuer.certificate, authority.certificate]
+            trusting: TrustStore([issuer.certificate, authority.certificate])
         )
     }
 

@@ -600,6 +600,19 @@ tests:
       - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
       - {eval_time: 4m, expr: *firing, exp_samples: []}
 
+  - name: "a certificate of six days, or of one, is silent until its last quarter"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_certificate_expiry_timestamp_seconds{use="http",job="verdict",instance="a"}', values: 518400x5}
+      - {series: 'verdict_certificate_lifetime_seconds{use="http",job="verdict",instance="a"}', values: 518400x5}
+      - {series: 'verdict_certificate_expiry_timestamp_seconds{use="peer",job="verdict",instance="a"}', values: 21720x5}
+      - {series: 'verdict_certificate_lifetime_seconds{use="peer",job="verdict",instance="a"}', values: 86400x5}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (alertname) (ALERTS{alertname=~"VerdictCertificate.*", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{alertname="VerdictCertificateExpiryImminent"}', value: 1}]}
+
   # Test time starts at 0, so the files date from before 1970: by 30 days, and by 22 days at c.
   - name: "VerdictErasureOverdue: an old file counts, and a new erasure, a younger file or a rewritten one does not"
     interval: 1m

@@ -454,15 +454,23 @@ groups:
   - name: verdict-credentials
     rules:
       # A cluster's certificates are usually issued together, so they share one alert.
+      # A short-lived certificate counts only in the last quarter of its life.
+      - record: job:verdict_certificate_seconds_left:min
+        expr: |
+          min by (job) (
+            verdict_certificate_expiry_timestamp_seconds - time()
+            unless verdict_certificate_expiry_timestamp_seconds - time() >= verdict_certificate_lifetime_seconds / 4
+          )
+
       - alert: VerdictCertificateExpiring
-        expr: 3 * 86400 <= min by (job) (verdict_certificate_expiry_timestamp_seconds) - time() < 21 * 86400
+        expr: 3 * 86400 <= job:verdict_certificate_seconds_left:min < 21 * 86400
         labels: {severity: warning}
         annotations:
           summary: "A certificate has {{ $value | humanizeDuration }} left; verdict status names it."
           runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
 
       - alert: VerdictCertificateExpiryImminent
-        expr: min by (job) (verdict_certificate_expiry_timestamp_seconds) - time() < 3 * 86400
+        expr: job:verdict_certificate_seconds_left:min < 3 * 86400
         labels: {severity: critical}
         annotations:
           summary: "A certificate has less than 3 days left; verdict status names it."

@@ -24,6 +24,9 @@ extension ClusterFacts {
                 link.up.map { (link.from, link.to, $0) }
             }
         }
+        tlsErrors = answers.flatMap { $0.view.links ?? [] }.compactMap { link in
+            link.tls_error.map { (link.from, link.to, $0) }
+        }
         if answers.allSatisfy({ $0.view.findings == nil }) {
             webhooks = details.webhooks?.webhooks.map(Webhook.init) ?? []
         }

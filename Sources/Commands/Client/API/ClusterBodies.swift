@@ -29,6 +29,7 @@ package struct ClusterView: Decodable, Sendable {
         package var from: Int
         package var to: Int
         package var up: Bool?
+        package var tls_error: String?
     }
     /// Callbacks that a node has acknowledged and the log does not have yet.
     package struct Intake: Codable, Sendable {

@@ -8,8 +8,7 @@ package struct CheckerSettings: Equatable, Sendable {
     package let origin: WebOrigin
     /// Path and query.
     package let target: String
-    /// The PEM file of the authorities to trust; nil for the system's.
-    package let authority: String?
+    package let tls: ServiceTLS
     package let timeout: Duration
     /// At each node.
     package let maxInFlight: Int
@@ -25,13 +24,11 @@ package struct CheckerSettings: Equatable, Sendable {
     private init?(_ name: String, reading fields: FieldReader) {
         defer { fields.close() }
         let url = WebhookSettings.url(in: fields)
-        let authority = fields.string("ca", default: "", problem: pathProblem)
+        tls = ServiceTLS("checkers.\(name)", reading: fields, for: url?.origin)
         timeout = .milliseconds(fields.integer("timeout_ms", 1...10_000, default: 2000))
         maxInFlight = fields.integer("max_in_flight", 1...1024, default: 128)
         guard let url else { return nil }
-        if fields.has("ca"), !url.origin.isSecure { fields.report("ca", "needs an https URL") }
         (self.name, origin, target) = (name, url.origin, url.target)
-        self.authority = authority.isEmpty ? nil : fields.document.file.resolve(authority)
     }
 }
 

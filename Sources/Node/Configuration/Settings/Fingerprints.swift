@@ -45,7 +45,7 @@ extension NodeConfiguration {
             values["webhooks.\(webhook.name)"] =
                 [
                     "\(webhook.states.map(\.rawValue).sorted())", "\(webhook.retrySchedule)",
-                    "\(webhook.timeoutSeconds)", "\(webhook.authority != nil)",
+                    "\(webhook.timeoutSeconds)", "\(webhook.tls.authority != nil)",
                 ] + (webhook.stream == .outcomes ? [] : [webhook.stream.rawValue])
                 + webhook.newerSettings
         }

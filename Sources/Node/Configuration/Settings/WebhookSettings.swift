@@ -18,18 +18,10 @@ package struct WebhookSettings: Equatable, Sendable {
     package let states: Set<AttemptState>
     /// Seconds before each retry.
     package let retrySchedule: [UInt32]
-    /// The PEM file of the authorities to trust; nil for the system's.
-    package let authority: String?
-    /// The client certificate, for a receiver that asks for one.
-    package let keyPair: TLSSettings.KeyPair?
+    package let tls: ServiceTLS
     package let timeoutSeconds: Int
     package let maxInFlight: Int
     package let flows: FlowFilter
-
-    /// The PEM files that it names.
-    package var files: [String] {
-        [authority, keyPair?.certificate, keyPair?.key].compactMap { $0 }
-    }
 
     /// The name under which the replicated state has its progress.
     package var stateName: String { stream.webhookState(of: name) }
@@ -37,7 +29,7 @@ package struct WebhookSettings: Equatable, Sendable {
     /// For the fingerprint: the settings that release 0.2.0 lacks, if they are set.
     var newerSettings: [String] {
         let limit = flows.names.map { ["flows \($0.sorted())"] } ?? []
-        return (keyPair == nil ? [] : ["certificate"]) + limit
+        return (tls.keyPair == nil ? [] : ["certificate"]) + limit
             + (maxInFlight == WebhookDefaults.maxInFlight ? [] : ["max_in_flight \(maxInFlight)"])
     }
 
@@ -89,34 +81,19 @@ package struct WebhookSettings: Equatable, Sendable {
         }
         flows = fields.flowFilter()
         let schedule = Self.schedule(in: fields)
-        let authority = fields.string("ca", default: "", problem: pathProblem)
+        tls = ServiceTLS("webhooks.\(name)", reading: fields, for: url?.origin)
         let timeout = fields.integer("timeout_seconds", 1...300, default: 15)
-        let certificate = fields.string("certificate", default: "", problem: pathProblem)
-        let key = fields.string("key", default: "", problem: pathProblem)
-        for (given, needed) in [("certificate", "key"), ("key", "certificate")]
-        where fields.has(given) && !fields.has(needed) {
-            fields.report(needed, "is missing, but \(given) is set")
-        }
         maxInFlight = fields.integer(
             "max_in_flight",
             1...1024,
             default: WebhookDefaults.maxInFlight
         )
         guard let url else { return nil }
-        for setting in ["ca", "certificate"] where fields.has(setting) && !url.origin.isSecure {
-            fields.report(setting, "needs an https URL")
-        }
-        let file = fields.document.file
-        keyPair =
-            certificate.isEmpty
-            ? nil
-            : TLSSettings.KeyPair(certificate: file.resolve(certificate), key: file.resolve(key))
         self.name = name
         origin = url.origin
         target = url.target
         states = Set(Self.outcomes.filter { given.isEmpty || given.contains($0.name) })
         retrySchedule = schedule
-        self.authority = authority.isEmpty ? nil : file.resolve(authority)
         timeoutSeconds = timeout
     }
 

@@ -52,6 +52,9 @@ extension ClusterBody {
         refusedReload = process.refusedReload
         cluster = configuration.cluster
         links = Self.links(replica, at: now)
+        for at in links.indices where links[at].from == node {
+            links[at].tlsError = process.tlsFailures[links[at].to]
+        }
         level = replica.machine.level.number
         bestLeader = placement.best?.number
         decisionMilliseconds = placement.mean.map(milliseconds)

@@ -90,6 +90,8 @@ package struct ClusterBody: Hashable, Sendable {
         /// `nil` if the answering node cannot know.
         package var isUp: Bool?
         package var roundTripMilliseconds: Double?
+        /// Known only of the answering node's own links.
+        package var tlsError: String?
 
         package init(from: UInt32, to: UInt32, isUp: Bool?, roundTripMilliseconds: Double?) {
             self.from = from
@@ -323,6 +325,7 @@ extension JSONText {
             key("up")
             if let isUp = link.isUp { bool(isUp) } else { null() }
             milliseconds("round_trip_ms", link.roundTripMilliseconds)
+            if let error = link.tlsError { member("tls_error", error) }
             endObject()
         }
         endArray()

@@ -25,6 +25,9 @@ extension ClusterFacts {
         links = body.links.compactMap { link in
             link.isUp.map { (Int(link.from), Int(link.to), $0) }
         }
+        tlsErrors = body.links.compactMap { link in
+            link.tlsError.map { (Int(link.from), Int(link.to), $0) }
+        }
         nodes = body.nodes.map { member in
             var node = Node(member, seenBy: body.node, at: own.frontEnd.clocks.cluster)
             let peer = replica.peerStates.first { $0.node.number == member.node }

@@ -7,6 +7,8 @@ package struct ProcessFacts {
     package var refusedReload: String?
     package var settingsAwaitingRestart: [String] = []
     package var certificates: [NodeDetails.Certificate] = []
+    /// Why TLS has failed in the last try to connect to a peer, by the peer's number.
+    package var tlsFailures: [UInt32: String] = [:]
     /// The path by which it was started.
     package var program = ""
 

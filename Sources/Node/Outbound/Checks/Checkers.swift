@@ -66,7 +66,7 @@ package final class Checkers {
         clients += settings.dropFirst(clients.count).map {
             (limits.connections, limits.time) = (budget.share(of: $0.maxInFlight), $0.timeout)
             return host.connect(
-                Service(origin: $0.origin, trust: .authority($0.authority), limits: limits)
+                Service(origin: $0.origin, tls: $0.tls, limits: limits)
             )
         }
         services.use(

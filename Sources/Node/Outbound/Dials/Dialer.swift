@@ -124,7 +124,7 @@ package final class Dialer {
         // Each dial that gets a 503 is lost, so the probes must not wait.
         limits.mayLimitWith503 = false
         return host.connect(
-            Service(origin: origin, trust: .authority(carrier.authority), limits: limits)
+            Service(origin: origin, tls: carrier.tls, limits: limits)
         )
     }
 

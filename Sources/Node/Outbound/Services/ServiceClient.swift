@@ -3,14 +3,6 @@ package import Raft
 
 /// A carrier, token endpoint, checker or webhook receiver, and how to connect to it.
 package struct Service {
-    /// Selects the certificates for an `https` origin.
-    package enum Trust {
-        /// A file of authorities; `nil` for the system's.
-        case authority(String?)
-        /// That endpoint's authorities and client certificate.
-        case webhook(String)
-    }
-
     package struct Limits {
         package var connections = 1
         /// For one request, including DNS and connecting.
@@ -31,7 +23,8 @@ package struct Service {
     }
 
     package let origin: WebOrigin
-    package let trust: Trust
+    /// For an `https` origin.
+    package let tls: ServiceTLS
     package let limits: Limits
 }
 

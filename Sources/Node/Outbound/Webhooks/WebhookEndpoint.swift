@@ -48,7 +48,7 @@ package final class WebhookEndpoint {
         // The body is read only to keep the connection.
         limits.timeAfterStatus = .seconds(1)
         client = host.connect(
-            Service(origin: settings.origin, trust: .webhook(settings.name), limits: limits)
+            Service(origin: settings.origin, tls: settings.tls, limits: limits)
         )
         (cluster, node) = (configuration.cluster, configuration.node)
         self.budget = budget

@@ -15,7 +15,7 @@ extension NodeLoop {
 
     /// Any reader may see it, so the details stay in the log.
     var refusedReload: String? {
-        metrics.history.refusedReload ?? (tls.watch.hasFailed ? "\(Self.certificateFailure)" : nil)
+        metrics.history.refusedReload ?? (tls.hasFailure ? "\(Self.certificateFailure)" : nil)
     }
 
     /// `SIGHUP`: everything is replaced, or nothing.
@@ -30,13 +30,15 @@ extension NodeLoop {
             let fresh = try secrets.replaced(by: loaded, for: newer, running: configuration)
             failure = Self.certificateFailure
             // Last of the steps that can fail, because it takes effect at once.
-            let kept = try reloadCertificates(for: newer)
+            let hadTLS = tls.settings != TLSSettings()
+            try tls.reload(newer)
+            if hadTLS || tls.settings != TLSSettings() { useOwnCertificates() }
             use(configuration.applying(newer), fresh)
             metrics.history.refusedReload = nil
             metrics.history.settingsAwaitingRestart = configuration.settingsNeedingRestart(
                 in: newer
             )
-            let warnings = warn(about: newer, kept: kept)
+            let warnings = warn(about: newer)
             sender?.report(succeeded: true, warnings.joined(separator: "\n"))
         } catch {
             log.error("node", failure, ["error": .text("\(error)"), "changed": .text("nothing")])
@@ -47,44 +49,20 @@ extension NodeLoop {
 
     /// Takes renewed certificates without a signal; the other files may be half edited, so they wait for one.
     func reloadChangedCertificates() {
-        guard tls.watch.isDue(at: now) else { return }
-        var errors: [ConfigurationError] = []
-        do { try tls.outbound.load() } catch { errors.append(error) }
-        do { use(try tls.read(tls.settings)) } catch { errors.append(error) }
-        tls.watch.hasFailed = !errors.isEmpty
-        for error in errors {
-            log.error("node", Self.certificateFailure, ["error": .text("\(error)")])
+        var hasOwnRenewal = false
+        for use in tls.renew(at: now) {
+            if let error = use.failure {
+                log.error("node", Self.certificateFailure, ["error": .text("\(error)")])
+            } else if case .service(let service) = use.source {
+                log.info("node", "certificates reloaded", ["service": .text(service.setting)])
+            } else {
+                hasOwnRenewal = true
+            }
         }
+        if hasOwnRenewal { useOwnCertificates() }
     }
 
-    /// - Returns: the faults of files that do not refuse the reload, and whose old contents stay in use.
-    private func reloadCertificates(for newer: NodeConfiguration) throws(ConfigurationError)
-        -> [ConfigurationError.Finding]
-    {
-        let watch = FileWatch(configuration.pemFiles + newer.pemFiles)
-        let hasNewEndpoints =
-            newer.webhooks != configuration.webhooks || newer.checkers != configuration.checkers
-            || newer.dialing?.carriers != configuration.dialing?.carriers
-        let trust = try hasNewEndpoints ? OutboundTrust(newer, besides: tls.outbound) : nil
-        var kept: [ConfigurationError.Finding] = []
-        do throws(ConfigurationError) {
-            let credentials = try tls.read(newer.tls)
-            if let trust { tls.outbound.takeServices(from: trust) } else { try tls.outbound.load() }
-            tls.watch = watch
-            use(credentials)
-        } catch {
-            // A certificate that has expired in use must not delay revoking a token.
-            guard newer.tls == tls.settings, tls.watch.isInUse else { throw error }
-            if let trust { tls.outbound.takeServices(from: trust) }
-            kept = error.findings
-        }
-        return kept
-    }
-
-    private func use(_ credentials: NodeTLS.Credentials) {
-        let before = tls.settings
-        tls.use(credentials)
-        guard before != TLSSettings() || tls.settings != before else { return }
+    private func useOwnCertificates() {
         peers.applyTLSSettings()
         log.info(
             "node",
@@ -103,12 +81,8 @@ extension NodeLoop {
     }
 
     /// Logs and returns what the operator still has to do.
-    private func warn(about newer: NodeConfiguration, kept: [ConfigurationError.Finding])
-        -> [String]
-    {
-        let warnings =
-            newer.warnings(with: secrets) + tls.warnings
-            + kept.map { "certificates not reloaded: \($0)" }
+    private func warn(about newer: NodeConfiguration) -> [String] {
+        let warnings = newer.warnings(with: secrets) + tls.warnings
         for warning in warnings {
             log.warning("node", "check the configuration", ["finding": .text(warning)])
         }

@@ -15,19 +15,20 @@ extension NodeLoop {
     var processFacts: ProcessFacts {
         var facts = ProcessFacts()
         facts.runningOut =
-            tls.warnings.map { "certificate \($0)" }
+            tls.expiryWarnings.map { "certificate \($0)" }
             + Headroom.warnings(configuration, secrets, replica, at: clusterTime)
         facts.refusedReload = refusedReload
         facts.settingsAwaitingRestart = metrics.history.settingsAwaitingRestart
         facts.certificates = certificates
+        for link in peers.memberLinks { facts.tlsFailures[link.peer.number] = link.tlsFailure }
         facts.program = CommandLine.arguments.first ?? ""
         return facts
     }
 
     var certificates: [NodeDetails.Certificate] {
-        tls.expiries.compactMap { expiry in
-            let time = WallTime(milliseconds: UInt64(clamping: expiry.seconds) * 1000)
-            return NodeDetails.Certificate.Use(rawValue: expiry.use).map {
+        tls.earliestTerms.compactMap { term in
+            let time = WallTime(milliseconds: UInt64(clamping: term.end) * 1000)
+            return NodeDetails.Certificate.Use(rawValue: term.use).map {
                 NodeDetails.Certificate(use: $0, expiresAt: time)
             }
         }

@@ -88,7 +88,7 @@ final class NodeLoop {
             log: log,
             at: now
         )
-        outbound = OutboundPool(trust: tls.outbound, poller: poller, mailbox: mailbox)
+        outbound = OutboundPool(tls: tls, poller: poller, mailbox: mailbox)
         var host = Host(
             connections: http,
             log: log,

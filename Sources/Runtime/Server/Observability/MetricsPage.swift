@@ -302,11 +302,18 @@ struct MetricsPage {
     }
 
     private mutating func writeCredentials() {
+        let terms = node.tls.earliestTerms
         text.gauge(
             "verdict_certificate_expiry_timestamp_seconds",
             "Unix time at which a certificate in use expires.",
             by: "use",
-            node.tls.expiries.map { ($0.use, UInt64(clamping: $0.seconds)) }
+            terms.map { ($0.use, UInt64(clamping: $0.end)) }
+        )
+        text.gauge(
+            "verdict_certificate_lifetime_seconds",
+            "Time from that certificate's start to its expiry.",
+            by: "use",
+            terms.map { ($0.use, UInt64($0.lifetime)) }
         )
         text.gauge(
             "verdict_disk_free_bytes",

@@ -1,3 +1,4 @@
+import Configuration
 import Outbound
 import Raft
 import Reactor
@@ -7,12 +8,12 @@ import TLS
 final class OutboundPool {
     /// By the slot of their poll tokens; times are nanoseconds of one loop iteration.
     private var slots: [(client: OutboundClient, budget: UInt64, spent: UInt64)] = []
-    private let trust: OutboundTrust
+    private let tls: NodeTLS
     private let poller: Poller
     private let mailbox: Mailbox<LoopMessage>
 
-    init(trust: OutboundTrust, poller: Poller, mailbox: Mailbox<LoopMessage>) {
-        (self.trust, self.poller, self.mailbox) = (trust, poller, mailbox)
+    init(tls: NodeTLS, poller: Poller, mailbox: Mailbox<LoopMessage>) {
+        (self.tls, self.poller, self.mailbox) = (tls, poller, mailbox)
     }
 
     func connect(to service: Service) -> any ServiceClient {
@@ -22,7 +23,8 @@ final class OutboundPool {
             route: ProxyEnvironment.process.route(to: service.origin),
             limits: service.limits,
             poller: poller,
-            tls: { [trust] in trust.context(for: service) },
+            tls: { [tls] in service.origin.isSecure ? tls.context(for: service.tls) : nil },
+            onHandshake: { [tls] in tls.noteHandshake($0, of: $1, with: service.tls) },
             makeToken: { PollToken.make(.outbound, slot: slot, generation: $0) },
             lookUp: { [mailbox] host throws(SystemError) in
                 try Resolver.lookUp(host) { mailbox.post(.serviceResolved(slot: slot, $0)) }

@@ -33,6 +33,8 @@ final class PeerLink {
     var backoff = PeerLink.firstBackoff
     /// The last failure that was logged, so that each is logged once.
     var loggedFailure: String?
+    /// Set while the last try to connect has failed in TLS.
+    var tlsFailure: String?
     var bytesSent: UInt64 = 0
     /// Over all connections that the peer has made.
     var bytesReceived: UInt64 = 0

@@ -384,6 +384,7 @@ final class PeerTransport {
         link.delivery = DeliveryWatch(upSince: now)
         link.backoff = PeerLink.firstBackoff
         link.loggedFailure = nil
+        link.tlsFailure = nil
         log.info(
             "peer",
             "link up",
@@ -435,7 +436,8 @@ final class PeerTransport {
             events.append(.probeEnded(.failure(ProbeFailure(reason: reason))))
             return drop(link)
         }
-        if !link.isUp, link.stream?.tls?.failure != nil { handshakeFailures += 1 }
+        link.tlsFailure = link.isUp ? nil : link.stream?.tls?.failure?.description
+        if link.tlsFailure != nil { handshakeFailures += 1 }
         if link.isUp { events.append(.disconnected(link.peer, isBroken: isBroken)) }
         if link.isUp || link.loggedFailure != reason {
             log.warning(

@@ -2,6 +2,7 @@
 import FoundationEssentials
 import HTTP
 import Reactor
+import TLS
 import Testing
 
 /// A checker on loopback whose requests the test answers one by one.
@@ -32,13 +33,15 @@ final class FakeChecker {
     private let listener: Listener
     private let poller: Poller
     private var streams: [(stream: ByteStream, parser: RequestParser)] = []
+    private let tls: TLSContext?
 
-    init() throws {
+    init(tls: TLSContext? = nil) throws {
+        self.tls = tls
         listener = try Listener(on: HostPort(host: "127.0.0.1", port: 0))
         poller = try Poller()
     }
 
-    var url: String { "http://127.0.0.1:\(listener.port)/check" }
+    var url: String { "\(tls == nil ? "http" : "https")://127.0.0.1:\(listener.port)/check" }
 
     func next() throws -> Question {
         try eventually("the checker has another request") {
@@ -51,12 +54,16 @@ final class FakeChecker {
 
     func serve() throws {
         while case .connection(let accepted) = listener.accept() {
-            streams.append((try ByteStream(accepted, poller: poller, token: 0), RequestParser()))
+            let stream = try ByteStream(accepted, poller: poller, token: 0)
+            if let tls { stream.startTLS(TLSSession(tls, as: .server)) }
+            streams.append((stream, RequestParser()))
         }
-        var buffer = [UInt8](repeating: 0, count: 8192)
+        var buffer = [UInt8](repeating: 0, count: 2 * TLSSession.maxRecordBytes)
         for at in streams.indices {
             let stream = streams[at].stream
-            guard case .bytes(let count) = stream.read(into: &buffer) else { continue }
+            let transfer = stream.read(into: &buffer)
+            _ = stream.flush()
+            guard case .bytes(let count) = transfer else { continue }
             streams[at].parser.feed(Array(buffer[..<count]))
             guard case .request(let request) = streams[at].parser.next() else { continue }
             let body = try? JSONDecoder().decode(Question.Body.self, from: Data(request.body))

@@ -159,7 +159,7 @@ final class LocalCluster: TestCluster {
         defer { close(handle) }
         let bytes = Array(new.utf8)
         let count = unsafe bytes.withUnsafeBytes { buffer in
-            unsafe write(handle, buffer.baseAddress, buffer.count)
+            unsafe Glibc.write(handle, buffer.baseAddress, buffer.count)
         }
         guard count == bytes.count else {
             throw Child.Failure(description: "\(path) was not written whole")
