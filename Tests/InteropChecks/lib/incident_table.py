@@ -3,6 +3,7 @@
 import subprocess
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from datetime import datetime, timedelta, timezone
 
 from incident_scene import CALLS, FORM, Call, Scene
 
@@ -15,6 +16,23 @@ SHORT = {"expires_in": 10}
 EXPIRY_MINUTES = 10
 NEW_SECRET = "the-secret-that-replaces-another"
 RETIRED_TOKEN = "token-of-the-retired-client"
+# Of OpenSSL 3.0's commands, only `ca` can backdate a certificate.
+AUTHORITY = """
+[ca]
+default_ca = cluster
+[cluster]
+certificate = ca.pem
+private_key = ca.key
+database = issued.txt
+new_certs_dir = .
+rand_serial = yes
+unique_subject = no
+default_md = sha256
+copy_extensions = copy
+policy = names
+[names]
+commonName = supplied
+"""
 
 
 def nothing(_: Scene) -> None:
@@ -107,6 +125,23 @@ def issue_certificates(days: int) -> Step:
         scene.reload()
 
     return issue
+
+
+def age_certificates(scene: Scene) -> None:
+    """Signs each node's certificate again, as one of a year that has two days left."""
+
+    def openssl(words: str) -> None:
+        run = subprocess.run(["openssl", *words.split()], cwd=scene.directory, capture_output=True, text=True)
+        assert run.returncode == 0, run.stderr
+
+    (scene.directory / "ca.cnf").write_text(AUTHORITY)
+    (scene.directory / "issued.txt").touch()
+    end = datetime.now(timezone.utc) + timedelta(days=2)
+    dates = f"-startdate {end - timedelta(days=365):%y%m%d%H%M%SZ} -enddate {end:%y%m%d%H%M%SZ}"
+    for node in NODES:
+        openssl(f"x509 -x509toreq -copy_extensions copy -in node-{node}.pem -key node-{node}.key -out node.csr")
+        openssl(f"ca -config ca.cnf -batch -notext -preserveDN {dates} -in node.csr -out node-{node}.pem")
+    scene.reload()
 
 
 def reach_only_leader(scene: Scene) -> None:
@@ -323,7 +358,7 @@ INCIDENTS = [
     ),
     Row(
         "certificates",
-        cause=issue_certificates(2),
+        cause=age_certificates,
         cure=issue_certificates(365),
         findings={"running_out": "warning"},
         pages=("VerdictCertificateExpiryImminent",),
@@ -335,6 +370,7 @@ HARMLESS = [
     Row("unsigned-requests", during=with_unsigned_requests, findings={"signatures_refused": "note"}, paces=("night",)),
     Row("idle", during=lambda scene, node: None, paces=("night",), only_in_soak=True),
     Row("rolling-restart", cause=restart_each, only_in_soak=True),
+    Row("short-lived-certificates", cause=issue_certificates(2), paces=("night",), only_in_soak=True),
     Row("transfer", cause=transfer_leadership, only_in_soak=True),
     Row(
         "nobody-answers",

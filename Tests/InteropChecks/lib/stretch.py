@@ -14,6 +14,8 @@ from pathlib import Path
 RULES = Path("cluster/examples/prometheus/alerts.yml").resolve()
 USED = set(re.findall(r"\b(?:verdict|process)_\w+", RULES.read_text()))
 STARTED = "process_start_time_seconds"
+# The rules hold a page for an hour after a node's start, so only a row's own restarts may be that recent.
+FIRST_START = -86400
 FINDINGS = "verdict_findings"
 # These gauges grow with each call.
 BACKLOGS = ("verdict_webhook_lag", "verdict_webhook_retries")
@@ -76,7 +78,8 @@ def node_series(phases: list[Phase], node: int, per_hour: int) -> dict[str, dict
     samples: dict[str, dict[int, float]] = {"up": {}}
     # Thousands of counters never leave 0. They would take most of the time.
     counted = {series for phase in phases for series, value in (phase.after[node] or {}).items() if value}
-    started = None
+    # When the node's process started, in real and in stretched time.
+    started, stretched_start = None, FIRST_START
     # How far each counter is ahead of the real one.
     lead: dict[str, float] = {}
     for phase, start in zip(phases, itertools.accumulate((p.minutes for p in phases), initial=0), strict=False):
@@ -86,10 +89,11 @@ def node_series(phases: list[Phase], node: int, per_hour: int) -> dict[str, dict
         if not after:
             continue
         if after[STARTED] != started:
+            stretched_start = FIRST_START if started is None else start * 60
             started, lead = after[STARTED], {}
         calls = arrivals(per_hour, phase.minutes)
         ended = ([0] * phase.delay + calls)[: phase.minutes]
-        for series, value in after.items():
+        for series, value in (after | {STARTED: stretched_start}).items():
             if is_counter(series) and series not in counted:
                 continue
             values = [value] * phase.minutes

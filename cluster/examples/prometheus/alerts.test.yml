@@ -1,6 +1,7 @@
 # Run with: promtool test rules alerts.test.yml
 #
 # Series have one sample a minute. Instance a is in trouble, and instance b must stay quiet.
+# Test time starts at 0, so a node that has run for a day started at -86400.
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
@@ -31,6 +32,7 @@ tests:
       - series: 'verdict_flow_outcomes_total{state="verified",flow="login",job="verdict",instance="a"}'
         values: 0x49 1x10
       - {series: 'verdict_flow_outcomes_total{state="verified",flow="app",job="verdict",instance="a"}', values: 0+5x60}
+      - {series: 'process_start_time_seconds{job="verdict",instance="a"}', values: -86400x9 stale 660x50}
     promql_expr_test:
       - eval_time: 10m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"})'
@@ -38,6 +40,20 @@ tests:
       - {eval_time: 49m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
       - {eval_time: 50m, expr: *firing, exp_samples: []}
       - {eval_time: 60m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictNobodyVerifies: without a restart it ends with its finding, though a quiet flow has had a failure"
+    interval: 1m
+    input_series:
+      - series: 'verdict_findings{code="nobody_verifies",severity="critical",job="verdict",instance="a"}'
+        values: 1x9 0x10
+      - series: 'verdict_flow_outcomes_total{state="expired",flow="quiet",job="verdict",instance="a"}'
+        values: 0 1x19
+      - {series: 'process_start_time_seconds{job="verdict",instance="a"}', values: -86400x20}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"})'
+        exp_samples: [{labels: '{job="verdict"}', value: 1}]
+      - {eval_time: 10m, expr: *firing, exp_samples: []}
 
   - name: "VerdictNobodyVerifies: a failing checker pages instead, but only for its own flow"
     interval: 1m
@@ -85,7 +101,7 @@ tests:
       - {eval_time: 8m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
       - {eval_time: 20m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
 
-  - name: "VerdictOpensRefused: it outlasts its finding until a success, or for an hour"
+  - name: "VerdictOpensRefused: only after a restart it outlasts its finding, until a success or for an hour"
     interval: 1m
     input_series:
       - series: 'verdict_findings{code="opens_refused",severity="critical",job="verdict",instance="a"}'
@@ -93,12 +109,25 @@ tests:
       - series: 'verdict_http_requests_total{route="open_attempt",status="201",job="verdict",instance="a"}'
         values: 0x29 1x50
       - {series: 'verdict_findings{code="opens_refused",severity="critical",job="idle",instance="a"}', values: 1x9 0x70}
+      - {series: 'verdict_findings{code="opens_refused",severity="critical",job="old",instance="a"}', values: 1x9 0x70}
+      - {series: 'process_start_time_seconds{job="verdict",instance="a"}', values: -86400x9 stale 660x70}
+      - {series: 'process_start_time_seconds{job="idle",instance="a"}', values: -86400x9 600x70}
+      - {series: 'process_start_time_seconds{job="old",instance="a"}', values: -86400x80}
     promql_expr_test:
-      - eval_time: 29m
+      - eval_time: 9m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictOpensRefused", alertstate="firing"})'
+        exp_samples:
+          - {labels: '{job="verdict"}', value: 1}
+          - {labels: '{job="idle"}', value: 1}
+          - {labels: '{job="old"}', value: 1}
+      - eval_time: 10m
+        expr: *firing
+        exp_samples: [{labels: '{job="verdict"}', value: 1}, {labels: '{job="idle"}', value: 1}]
+      - eval_time: 29m
+        expr: *firing
         exp_samples: [{labels: '{job="verdict"}', value: 1}, {labels: '{job="idle"}', value: 1}]
       - {eval_time: 30m, expr: *firing, exp_samples: [{labels: '{job="idle"}', value: 1}]}
-      - {eval_time: 68m, expr: *firing, exp_samples: [{labels: '{job="idle"}', value: 1}]}
+      - {eval_time: 69m, expr: *firing, exp_samples: [{labels: '{job="idle"}', value: 1}]}
       - {eval_time: 70m, expr: *firing, exp_samples: []}
 
   - name: "VerdictOpensRefused: a lost majority pages instead, also just after its return"
@@ -142,12 +171,12 @@ tests:
       - series: 'verdict_findings{code="outcomes_undelivered",severity="warning",job="one",instance="a"}'
         values: 1x20
     promql_expr_test:
-      - eval_time: 5m
+      - eval_time: 6m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"})'
         exp_samples: []
-      - {eval_time: 6m, expr: *firing, exp_samples: [{labels: '{job="down"}', value: 1}]}
-      - {eval_time: 9m, expr: *firing, exp_samples: [{labels: '{job="down"}', value: 1}]}
-      - eval_time: 11m
+      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{job="down"}', value: 1}]}
+      - {eval_time: 10m, expr: *firing, exp_samples: [{labels: '{job="down"}', value: 1}]}
+      - eval_time: 12m
         expr: *firing
         exp_samples: [{labels: '{job="down"}', value: 1}, {labels: '{job="paused"}', value: 1}]
 
@@ -162,6 +191,7 @@ tests:
       - {series: 'verdict_webhook_retries{webhook="crm",job="verdict",instance="a"}', values: 1x40}
       - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="verdict",instance="a"}'
         values: 0x29 9+9x10
+      - {series: 'process_start_time_seconds{job="verdict",instance="a"}', values: -86400x9 stale 660x30}
     promql_expr_test:
       - eval_time: 10m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"})'
@@ -169,6 +199,24 @@ tests:
       - {eval_time: 21m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
       - {eval_time: 29m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
       - {eval_time: 30m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictOutcomesUndelivered: an idle webhook does not hold it after a restart, nor do retries without one"
+    interval: 1m
+    input_series:
+      - series: 'verdict_findings{code="outcomes_undelivered",severity="critical",job="idle",instance="a"}'
+        values: 1x9 0x10
+      - {series: 'verdict_webhook_lag{webhook="other",job="idle",instance="a"}', values: 50x20}
+      - {series: 'verdict_webhook_retries{webhook="other",job="idle",instance="a"}', values: 0x20}
+      - {series: 'process_start_time_seconds{job="idle",instance="a"}', values: -86400x9 600x10}
+      - series: 'verdict_findings{code="outcomes_undelivered",severity="critical",job="old",instance="a"}'
+        values: 1x9 0x10
+      - {series: 'verdict_webhook_retries{webhook="other",job="old",instance="a"}', values: 1x20}
+      - {series: 'process_start_time_seconds{job="old",instance="a"}', values: -86400x20}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"})'
+        exp_samples: [{labels: '{job="idle"}', value: 1}, {labels: '{job="old"}', value: 1}]
+      - {eval_time: 10m, expr: *firing, exp_samples: []}
 
   - name: "VerdictNotMonitored: one of two clusters loses its targets"
     interval: 1m
