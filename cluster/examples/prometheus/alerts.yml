@@ -17,6 +17,13 @@ groups:
 
       # Only a finding starts one of the next three pages. A node forgets its results when it restarts, so for an hour
       # after a restart the last `or` of each keeps a firing page until a success.
+      # While no node responds there is no start time, so the first minutes of that count as a restart too.
+      - record: job:verdict_restarting:group
+        expr: |
+          group by (job) (
+            time() - process_start_time_seconds < 3600
+            or last_over_time(process_start_time_seconds[5m]) unless on (job) process_start_time_seconds
+          )
 
       # A failing checker pages for its own flows. After an outage, the first success can take a few minutes.
       - alert: VerdictNobodyVerifies
@@ -30,7 +37,7 @@ groups:
               )
             or increase(verdict_flow_outcomes_total{state!="verified"}[1h]) > 0
               and on (job) ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"}
-              and on (job) time() - process_start_time_seconds < 3600
+              and on (job) job:verdict_restarting:group
               unless on (job, flow) increase(verdict_flow_outcomes_total{state="verified"}[5m]) > 0
           )
           unless on (job) max_over_time(ALERTS{alertname="VerdictNoMajority", alertstate="firing"}[10m])
@@ -46,7 +53,7 @@ groups:
           group by (job) (
             code:verdict_critical_findings:max{code="opens_refused"} > 0
             or ALERTS{alertname="VerdictOpensRefused", alertstate="firing"}
-              and on (job) time() - process_start_time_seconds < 3600
+              and on (job) job:verdict_restarting:group
               unless on (job) increase(verdict_http_requests_total{route="open_attempt", status=~"2.."}[5m]) > 0
           )
           unless on (job) max_over_time(ALERTS{
@@ -66,7 +73,7 @@ groups:
             or min_over_time(code:verdict_critical_findings:max{code="webhook_paused"}[5m]) > 0
             or verdict_webhook_retries > 0
               and on (job) ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"}
-              and on (job) time() - process_start_time_seconds < 3600
+              and on (job) job:verdict_restarting:group
               unless on (job, webhook) increase(verdict_webhook_deliveries_total{result="delivered"}[5m]) > 0
           )
           unless on (job) max_over_time(ALERTS{alertname="VerdictNoMajority", alertstate="firing"}[10m])
