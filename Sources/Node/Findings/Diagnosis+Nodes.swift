@@ -141,18 +141,18 @@ extension Diagnosis {
                 (refusal.by.map { ", refused by node \($0)" } ?? "") + ": \(refusal.reason)",
                 remedy: "see \"A node is excluded\" in docs/operate/troubleshoot-nodes.md"
             )
-        } else if !cluster.isHeard(node), let cause = cluster.tlsCause(where: { $1 == node.number })
-        {
-            found.add(.nodeUnreachable, .warning, " cannot be reached\(cause)", remedy: tlsRemedy)
         } else if !cluster.isHeard(node), cluster.nodes.contains(where: \.isReachable) {
             let region = node.region.map { " in \($0)" } ?? ""
             let address = node.http.map { " at \($0)" } ?? ""
+            let cause = cluster.tlsCause { $1 == node.number }
+            let remedy = cause == nil ? "check its host and the network, and start it" : tlsRemedy
             found.add(
                 .nodeUnreachable,
                 .warning,
                 " cannot be reached\(region)\(address)"
-                    + (node.hasExpiredCertificate ? ", and its certificate has expired" : ""),
-                remedy: "stop no other node, check its host and the network, and start it",
+                    + (node.hasExpiredCertificate ? ", and its certificate has expired" : "")
+                    + (cause ?? ""),
+                remedy: "stop no other node, \(remedy)",
                 command: node.isLocal
                     ? cluster.localSetup?.command(starting: node.number)
                     : "sudo systemctl start verdict"

@@ -45,6 +45,11 @@ static inline X509 *clibssl_copy_verified(const SSL *session, int index) {
     return certificate && X509_up_ref(certificate) ? certificate : NULL;
 }
 
+/// How many certificates a store has loaded; those of a directory come only when they are needed.
+static inline int clibssl_store_count(const X509_STORE *store) {
+    return sk_X509_OBJECT_num(X509_STORE_get0_objects(store));
+}
+
 /// Whether the bytes begin with a certificate in DER.
 static inline int clibssl_is_der(const unsigned char *bytes, long count) {
     X509 *certificate = d2i_X509(NULL, &bytes, count);

@@ -6,22 +6,20 @@ package import TLS
 /// Reads certificates and keys; each error names its file.
 package enum PEMFiles {
     package static func certificates(_ path: String) throws(ConfigurationError) -> [Certificate] {
-        var skipped: [ConfigurationError.Finding] = []
-        return try certificates(path, skipped: &skipped)
+        try certificates(in: ConfigurationFile(reading: path))
     }
 
-    /// Adds a finding to `skipped` if a part of the file has no effect.
-    package static func certificates(_ path: String, skipped: inout [ConfigurationError.Finding])
-        throws(ConfigurationError) -> [Certificate]
+    package static func certificates(in file: ConfigurationFile) throws(ConfigurationError)
+        -> [Certificate]
     {
-        let bytes = try ConfigurationFile(reading: path).bytes
-        let found = try blaming(path) { () throws(TLSError) in try Certificate.all(inPEM: bytes) }
-        if Certificate.hasDER(bytes) {
-            let problem =
-                "has a certificate in DER, which is ignored; convert it with openssl x509 -inform der"
-            skipped.append(.init(file: path, problem: problem))
-        }
-        return found
+        try blaming(file.path) { () throws(TLSError) in try Certificate.all(inPEM: file.bytes) }
+    }
+
+    /// The parts of a file of certificates that have no effect.
+    package static func skippedParts(of file: ConfigurationFile) -> [ConfigurationError.Finding] {
+        let problem =
+            "has a certificate in DER, which is ignored; convert it with openssl x509 -inform der"
+        return Certificate.hasDER(file.bytes) ? [.init(file: file.path, problem: problem)] : []
     }
 
     /// A certificate that is valid now, with the key that belongs to it.

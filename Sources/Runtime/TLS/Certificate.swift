@@ -36,6 +36,18 @@ internal import Text
         return found
     }
 
+    /// Whether both have one subject and one key, as an authority and its renewal have.
+    package func isSameAuthority(as other: Certificate) -> Bool {
+        defer { ERR_clear_error() }
+        return unsafe X509_subject_name_cmp(pointer, other.pointer) == 0
+            && EVP_PKEY_eq(X509_get0_pubkey(pointer), X509_get0_pubkey(other.pointer)) == 1
+    }
+
+    package func isIssued(by authority: Certificate) -> Bool {
+        defer { ERR_clear_error() }
+        return unsafe X509_check_issued(authority.pointer, pointer) == X509_V_OK
+    }
+
     private static let pkcs7Advice =
         "has PKCS #7 under the label CERTIFICATE; convert it with openssl pkcs7 -print_certs"
     private static let derAdvice =

@@ -3,6 +3,8 @@ internal import CLibSSL
 /// Certificate authorities that contexts share, since a whole bundle takes long to parse; immutable once made.
 @safe package final class TrustStore: Sendable {
     nonisolated(unsafe) let pointer: OpaquePointer
+    /// The system's bundle is missing or broken, which OpenSSL does not report.
+    package let isEmpty: Bool
 
     /// Without `authorities` it has the system's.
     package init(_ authorities: [Certificate]?) throws(TLSError) {
@@ -12,6 +14,7 @@ internal import CLibSSL
         unsafe X509_STORE_set_flags(pointer, UInt(X509_V_FLAG_PARTIAL_CHAIN))
         if authorities == nil { unsafe X509_STORE_set_default_paths(pointer) }
         ERR_clear_error()
+        isEmpty = unsafe clibssl_store_count(pointer) + Int32(authorities?.count ?? 0) == 0
         for authority in authorities ?? [] {
             try require(
                 unsafe X509_STORE_add_cert(pointer, authority.pointer) == 1,

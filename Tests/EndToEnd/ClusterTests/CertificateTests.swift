@@ -110,14 +110,23 @@ extension ClusterTests {
             }
         }
 
-        @Test("an expired client certificate does not displace one that works")
-        func workingCertificateStays() throws {
+        @Test(
+            "an expired client certificate does not displace one that works",
+            arguments: [true, false]
+        )
+        func workingCertificateStays(hasNewPath: Bool) throws {
             try withCluster(nodes: 1, starts: false) { cluster in
                 let bank = try Bank()
                 try bank.issueClientCertificate(to: cluster, days: 90)
                 try cluster.add(webhook: "bank", url: bank.service.url, Bank.settings)
                 try cluster.startAndWait()
                 try bank.issueClientCertificate(to: cluster, days: -1)
+                if hasNewPath {
+                    try cluster.shell("mv client.pem next.pem")
+                    try cluster.edit(cluster.configuration(of: 1)) {
+                        $0.replacing("client.pem", with: "next.pem")
+                    }
+                }
                 #expect(try cluster.reloadNode().errors.contains("not reloaded"))
                 try cluster.addOutcomes(0..<1)
                 try bank.awaitDelivery()
@@ -243,7 +252,57 @@ extension ClusterTests {
             }
         }
 
+        @Test("a system's bundle that has become unreadable stays in use")
+        func lostSystemBundle() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let bank = try Bank(demandsCertificate: false)
+                try cluster.write(bank.authority.certificate.pem, to: "system.pem")
+                try cluster.add(webhook: "bank", url: bank.service.url, "")
+                try cluster.startAndWait(["SSL_CERT_FILE": cluster.directory + "/system.pem"])
+                try cluster.shell("rm system.pem")
+                let reload = try cluster.reloadNode()
+                #expect(reload.status == 0 && reload.errors.contains("system.pem: cannot be read"))
+                try cluster.addOutcomes(0..<1)
+                try bank.awaitDelivery()
+            }
+        }
+
         // MARK: Warnings
+
+        @Test("a CA that verifies only another node counts")
+        func authorityOfPeer() throws {
+            try withCluster(starts: false) { cluster in
+                let other = try TLSIdentity.authority(organization: "Other", days: 200)
+                let uri = try cluster.identity("node-3").certificate.uris[0]
+                try cluster.write(other.issue("node", names: [.uri(uri)], days: 90), to: "node-3")
+                try cluster.edit(cluster.directory + "/ca.pem") { $0 + other.certificate.pem }
+                try cluster.startAll()
+                try eventually("node 1 watches it") {
+                    try cluster.expiry(of: "ca") == other.certificate.validUntil
+                }
+            }
+        }
+
+        @Test("a CA's renewal in the same file counts, and so does the root above it")
+        func renewedAuthority() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.shell(
+                    """
+                    key='-newkey ed25519 -nodes'
+                    openssl req -x509 $key -keyout root.key -subj /CN=root -days 500 -out root.pem
+                    sign='-CA root.pem -CAkey root.key -subj /CN=issuing'
+                    openssl req -x509 $key -keyout ca.key $sign -days 100 -out ca.pem
+                    openssl req -x509 -key ca.key $sign -days 900 -out renewed.pem
+                    """
+                )
+                try cluster.reissue(key: "ed25519")
+                try cluster.shell("cat renewed.pem root.pem >>ca.pem")
+                try cluster.startAndWait()
+                #expect(
+                    try cluster.expiry(of: "ca") == cluster.identity("root").certificate.validUntil
+                )
+            }
+        }
 
         @Test(
             "a service's certificate warns in the last quarter of its life, and not before",
@@ -289,7 +348,7 @@ extension ClusterTests {
             }
         }
 
-        @Test("a service's CA in use counts, although its successor is in the file")
+        @Test("a service's CA counts while it is in use, although its successor is in the file")
         func authorityInUse() throws {
             try withCluster(nodes: 1, starts: false) { cluster in
                 let bank = try Bank(days: 100)
@@ -298,13 +357,16 @@ extension ClusterTests {
                     .certificate
                 try cluster.write(successor.pem + bank.authority.certificate.pem, to: "bank.pem")
                 try cluster.add(webhook: "bank", url: bank.service.url, Bank.settings)
-                try cluster.startAndWait()
+                let clock = try WrongClock(in: cluster.directory)
+                try cluster.startAndWait(clock.variables)
                 try cluster.addOutcomes(0..<1)
                 try bank.awaitDelivery()
                 #expect(
                     try cluster.expiry(of: "webhooks.bank.ca")
                         == bank.authority.certificate.validUntil
                 )
+                try clock.advance(hours: 2)
+                #expect(try cluster.expiry(of: "webhooks.bank.ca") == successor.validUntil)
             }
         }
 

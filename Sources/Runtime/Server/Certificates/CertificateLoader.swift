@@ -26,8 +26,11 @@ struct LoadedCertificates {
     var accepting: TLSContext?
     /// The listener's is for asking other nodes whether they are ready; their certificates may be for other names.
     var dialing: TLSContext
-    var authorities: AuthorityCache.Authorities?
+    var authorities: Authorities?
+    /// Of this node's own certificates.
     var terms: [CertificateTerm] = []
+    /// The authorities that have verified those in the trial handshake.
+    var anchors: [Certificate] = []
     /// The parts of the files that have no effect.
     var skipped: [ConfigurationError.Finding] = []
     /// Set for a service's client certificate that has expired or is not valid yet, which concerns only that service.
@@ -76,7 +79,9 @@ struct CertificateLoader {
         }
         _ = try handshake(server: (server, files), client: (probe, files))
         var loaded = LoadedCertificates(accepting: server, dialing: probe)
-        loaded.terms = terms(of: identity, in: files, use: "http")
+        loaded.terms = ([identity.certificate] + identity.intermediates).map {
+            CertificateTerm($0, in: files.certificate, use: "http")
+        }
         return loaded
     }
 
@@ -100,9 +105,7 @@ struct CertificateLoader {
             // A certificate that is itself among the authorities is the whole chain.
             let own = chain.prefix(max(1, chain.count - 1))
             loaded.terms += own.map { CertificateTerm($0, in: end.files.certificate, use: "peer") }
-            loaded.terms += chain.suffix(1).map {
-                CertificateTerm($0, in: peer.authority, use: "ca")
-            }
+            loaded.anchors += chain.suffix(1)
         }
         return loaded
     }
@@ -119,7 +122,9 @@ struct CertificateLoader {
         }
         var loaded = LoadedCertificates(dialing: context, authorities: authorities)
         guard let own, let files = service.keyPair else { return loaded }
-        loaded.terms = terms(of: own, in: files, use: "\(service.setting).certificate")
+        // Only the service knows which of the intermediates it needs.
+        let use = "\(service.setting).certificate"
+        loaded.terms = [CertificateTerm(own.certificate, in: files.certificate, use: use)]
         do {
             try PEMFiles.checkDates(of: own.certificate, from: files.certificate)
         } catch {
@@ -162,24 +167,17 @@ struct CertificateLoader {
     private mutating func identity(_ files: TLSSettings.KeyPair) throws(ConfigurationError)
         -> TLSIdentity
     {
-        let chain = try PEMFiles.certificates(files.certificate, skipped: &skipped)
+        let file = try ConfigurationFile(reading: files.certificate)
+        let chain = try PEMFiles.certificates(in: file)
+        skipped += PEMFiles.skippedParts(of: file)
         return try PEMFiles.identity(chain, from: files.certificate, key: files.key)
     }
 
     private mutating func authorities(at path: String?) throws(ConfigurationError)
-        -> AuthorityCache.Authorities
+        -> Authorities
     {
         let authorities = try cache.authorities(at: path)
         skipped += authorities.skipped
         return authorities
-    }
-
-    /// Only the other end knows which of the intermediates it needs.
-    private func terms(of identity: TLSIdentity, in files: TLSSettings.KeyPair, use: String)
-        -> [CertificateTerm]
-    {
-        ([identity.certificate] + identity.intermediates).map {
-            CertificateTerm($0, in: files.certificate, use: use)
-        }
     }
 }

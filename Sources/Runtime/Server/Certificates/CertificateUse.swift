@@ -7,13 +7,18 @@ internal import TLS
 ///
 /// It loads by itself and keeps its last working files, so a fault of its files stops no other use.
 struct CertificateUse {
-    let source: CertificateSource
+    /// A node that no longer leads would not notice that a service has changed its CA.
+    private static let serviceAnchorSeconds = 3600
+
+    private(set) var source: CertificateSource
     private(set) var loaded: LoadedCertificates
     /// Why the files on the disk are not the ones in use.
     private(set) var failure: ConfigurationError?
     private var watch: FileWatch
-    /// The authority that has verified the service in its last handshake with these files.
-    private var anchor: CertificateTerm?
+    /// The authority that has verified the service for the last request.
+    private var serviceAnchor: (certificate: Certificate, time: Int)?
+    /// The same for each other node.
+    private var peerAnchors: [NodeID: Certificate] = [:]
 
     init(_ source: CertificateSource, _ cache: AuthorityCache) throws(ConfigurationError) {
         self.source = source
@@ -22,9 +27,16 @@ struct CertificateUse {
     }
 
     /// This use after a reload; unchanged files are not read, so a certificate that has expired in use refuses nothing.
-    func reloaded(_ cache: AuthorityCache) throws(ConfigurationError) -> CertificateUse {
-        if failure == nil, watch.isUnchanged, try !hasNewSystemAuthorities(cache) { return self }
+    func reloaded(from source: CertificateSource, _ cache: AuthorityCache)
+        throws(ConfigurationError) -> CertificateUse
+    {
+        if source == self.source, failure == nil, watch.isUnchanged,
+            try !hasNewSystemAuthorities(cache)
+        {
+            return self
+        }
         var newer = self
+        newer.source = source
         newer.watch = FileWatch(source.files)
         newer.take(try CertificateLoader.load(source, cache))
         return newer
@@ -39,36 +51,45 @@ struct CertificateUse {
         return true
     }
 
-    /// A bundle may hold expired authorities that nobody uses, so only the one that verifies the service counts.
-    mutating func noteHandshake(_ session: TLSSession) {
-        guard case .service(let service) = source, let file = service.authority else { return }
-        anchor = session.verifiedChain.last.map { Self.term(of: $0, in: file, service) }
+    mutating func noteRequest(_ session: TLSSession) {
+        serviceAnchor = session.verifiedChain.last.map { ($0, CertificateTerm.now) }
     }
 
+    mutating func noteHandshake(_ session: TLSSession, with node: NodeID) {
+        peerAnchors[node] = session.verifiedChain.last
+    }
+
+    /// A file may hold expired authorities that nobody uses, so only those that verify somebody count.
     var terms: [CertificateTerm] {
-        guard case .service(let service) = source, let file = service.authority else {
-            return loaded.terms
+        guard let authorities = loaded.authorities else { return loaded.terms }
+        switch source {
+        case .listener: return loaded.terms
+        case .peers(let peer, _):
+            let used = (loaded.anchors + peerAnchors.values).flatMap(authorities.chain(from:))
+            return loaded.terms + used.map { CertificateTerm($0, in: peer.authority, use: "ca") }
+        case .service(let service):
+            guard let file = service.authority, let used = serviceAuthority(in: authorities) else {
+                return loaded.terms
+            }
+            return loaded.terms + [CertificateTerm(used, in: file, use: "\(service.setting).ca")]
         }
-        // Before a handshake, only the end of the last authority is sure to matter.
-        let last = loaded.authorities?.longestLived.map { Self.term(of: $0, in: file, service) }
-        return loaded.terms + [anchor ?? last].compactMap(\.self)
     }
 
-    private static func term(of authority: Certificate, in file: String, _ service: ServiceTLS)
-        -> CertificateTerm
-    {
-        CertificateTerm(authority, in: file, use: "\(service.setting).ca")
+    /// Without a recent request, only the end of the last authority is sure to matter.
+    private func serviceAuthority(in authorities: Authorities) -> Certificate? {
+        guard let serviceAnchor,
+            CertificateTerm.now - serviceAnchor.time < Self.serviceAnchorSeconds,
+            let used = authorities.chain(from: serviceAnchor.certificate).first
+        else { return authorities.longestLived() }
+        return used
     }
 
     private mutating func take(_ fresh: LoadedCertificates) {
         // A client certificate with wrong dates must not displace one that works.
         failure = fresh.dateError.flatMap { loaded.isValidNow ? $0 : nil }
-        guard failure == nil else { return }
-        if fresh.authorities?.store !== loaded.authorities?.store { anchor = nil }
-        loaded = fresh
+        if failure == nil { loaded = fresh }
     }
 
-    /// Only a reload looks at them, since a system's update would otherwise stall every node at once.
     private func hasNewSystemAuthorities(_ cache: AuthorityCache) throws(ConfigurationError) -> Bool
     {
         guard case .service(let service) = source, service.authority == nil else { return false }

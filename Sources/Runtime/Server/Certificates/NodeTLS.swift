@@ -22,6 +22,7 @@ package final class NodeTLS {
 
     /// Takes the files of all uses, or of none; only a restart switches the HTTP port to or from TLS.
     func reload(_ configuration: NodeConfiguration) throws(ConfigurationError) {
+        try cache.rereadSystem()
         let newer = try uses(in: configuration)
         if (newer.listener == nil) == (listener == nil) {
             listener = newer.listener
@@ -42,12 +43,13 @@ package final class NodeTLS {
             throws(ConfigurationError) -> CertificateUse?
         {
             guard let source else { return nil }
-            guard let current, current.source == source else { return try .init(source, cache) }
-            return try current.reloaded(cache)
+            guard let current else { return try .init(source, cache) }
+            return try current.reloaded(from: source, cache)
         }
         var newer: [ServiceTLS: CertificateUse] = [:]
         for service in configuration.serviceTLS {
-            newer[service] = try use(.service(service), after: services[service])
+            let current = services.first { $0.key.setting == service.setting }?.value
+            newer[service] = try use(.service(service), after: current)
         }
         let names = configuration.tls.names(of: node, in: cluster)
         return try (
@@ -101,7 +103,7 @@ package final class NodeTLS {
                 + (ofDates?.findings.map(\.description) ?? [])
                 + (use.failure?.findings.map { "certificates not reloaded: \($0)" } ?? [])
         }
-        return Set(expiryWarnings + faults).sorted()
+        return Set(expiryWarnings + faults + [cache.systemWarning].compactMap(\.self)).sorted()
     }
 
     // MARK: Sessions
@@ -118,9 +120,13 @@ package final class NodeTLS {
     }
 
     /// `context` is the one that the session began with, which a renewal may have replaced since.
-    func noteHandshake(_ session: TLSSession, of context: TLSContext, with service: ServiceTLS) {
+    func noteRequest(_ session: TLSSession, of context: TLSContext, with service: ServiceTLS) {
         guard services[service]?.loaded.dialing === context else { return }
-        services[service]?.noteHandshake(session)
+        services[service]?.noteRequest(session)
+    }
+
+    func noteHandshake(_ session: TLSSession?, with node: NodeID) {
+        if let session { peers?.noteHandshake(session, with: node) }
     }
 
     /// For a connection to another node; nil for plaintext.

@@ -52,7 +52,7 @@ package final class OutboundClient: ServiceClient {
 
     /// The authorities and the client certificate for an `https` origin; a new value applies to the next request.
     private let currentTLS: () -> TLSContext?
-    private let onHandshake: (TLSSession, TLSContext) -> Void
+    private let onSecureRequest: (TLSSession, TLSContext) -> Void
     package let monitor: ServiceMonitor
     private let origin: WebOrigin
     private let route: ProxyEnvironment.Route
@@ -81,13 +81,13 @@ package final class OutboundClient: ServiceClient {
         limits: Service.Limits,
         poller: Poller,
         tls: @escaping () -> TLSContext?,
-        onHandshake: @escaping (TLSSession, TLSContext) -> Void = { _, _ in },
+        onSecureRequest: @escaping (TLSSession, TLSContext) -> Void = { _, _ in },
         makeToken: @escaping (_ generation: UInt64) -> UInt64,
         lookUp: @escaping LookUp
     ) {
         self.origin = origin
         (monitor, currentTLS) = (ServiceMonitor(origin, limits: limits), tls)
-        self.onHandshake = onHandshake
+        self.onSecureRequest = onSecureRequest
         self.route = route
         self.limits = limits
         self.poller = poller
@@ -282,9 +282,8 @@ package final class OutboundClient: ServiceClient {
 
     private func write(on connection: Connection, at now: Instant) {
         guard let job = connection.job, let stream = connection.stream else { return }
-        if connection.phase == .handshaking, let session = stream.tls, let context = connection.tls
-        {
-            onHandshake(session, context)
+        if let session = stream.tls, let context = connection.tls {
+            onSecureRequest(session, context)
         }
         guard let request = job.request else {
             // The server should see the end of the handshake.

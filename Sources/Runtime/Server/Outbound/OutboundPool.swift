@@ -24,7 +24,7 @@ final class OutboundPool {
             limits: service.limits,
             poller: poller,
             tls: { [tls] in service.origin.isSecure ? tls.context(for: service.tls) : nil },
-            onHandshake: { [tls] in tls.noteHandshake($0, of: $1, with: service.tls) },
+            onSecureRequest: { [tls] in tls.noteRequest($0, of: $1, with: service.tls) },
             makeToken: { PollToken.make(.outbound, slot: slot, generation: $0) },
             lookUp: { [mailbox] host throws(SystemError) in
                 try Resolver.lookUp(host) { mailbox.post(.serviceResolved(slot: slot, $0)) }

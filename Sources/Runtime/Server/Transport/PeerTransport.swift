@@ -558,6 +558,7 @@ final class PeerTransport {
                 }
                 if hello.isProbe { return .probeReceived }
                 connection.hello = hello
+                tls.noteHandshake(connection.stream.tls, with: hello.from)
                 return .handshake(hello.from, incarnation: hello.incarnation, hello.identity)
             case (nil, nil) where connection.decoder.bufferedBytes > PeerTransport.maxGreetingBytes:
                 close(connection, "too much data before the handshake")
