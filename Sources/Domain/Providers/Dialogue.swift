@@ -21,6 +21,8 @@ package struct Dialogue {
     private let received: NormalizedCallback
     private let flow: FlowDefinition
     private let variables: [Variable]
+    /// The variables that the flow declares as money; `nil` if this node lacks the flow.
+    private let declaredMoney: Set<String>?
     private let keys: AttemptKeys
 
     /// `flow` and `variables` are the attempt's, or the default flow's if this node does not know the attempt.
@@ -29,6 +31,7 @@ package struct Dialogue {
         _ received: NormalizedCallback,
         flow: FlowDefinition,
         variables: [Variable],
+        declaredMoney: Set<String>? = nil,
         keys: AttemptKeys
     ) {
         self.provider = provider
@@ -36,6 +39,7 @@ package struct Dialogue {
         self.received = received
         self.flow = flow
         self.variables = variables
+        self.declaredMoney = declaredMoney
         self.keys = keys
     }
 
@@ -310,7 +314,7 @@ package struct Dialogue {
             response.headers.append(AsteriskProvider.variablesHeader, "true")
             response.headers.append(
                 AmountsHeader.name,
-                AmountsHeader.value(for: variables, in: flow.language)
+                AmountsHeader.value(for: variables, declaredMoney: declaredMoney, in: flow.language)
             )
         }
         return response

@@ -88,7 +88,18 @@ package final class PlatformCallback {
         return PlatformCallback(poll, from: provider, keys: keys)
     }
 
-    package func dialogue(in flow: FlowDefinition, variables: [Variable]) -> Dialogue {
-        Dialogue(provider, received, flow: flow, variables: variables, keys: keys)
+    package func dialogue(
+        in flow: FlowDefinition,
+        variables: [Variable],
+        declaredMoney: Set<String>? = nil
+    ) -> Dialogue {
+        Dialogue(
+            provider,
+            received,
+            flow: flow,
+            variables: variables,
+            declaredMoney: declaredMoney,
+            keys: keys
+        )
     }
 }

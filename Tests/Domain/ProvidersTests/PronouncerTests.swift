@@ -134,18 +134,30 @@ struct PronouncerTests {
         let rows: [(value: String, kind: VariableKind?, header: String)] = [
             ("1,250.50 EUR", .money, "1250; 50"), ("2000000", .money, "2000000"),
             ("0250", .money, "250"),
-            ("2 000 000 hryvnias", nil, "2 000 000"), ("about ٢٥٫٥ EUR", .text, "25.5"),
+            ("2 000 000 UAH", nil, "2 000 000"), ("about ٢٥٫٥ EUR", .text, "25.5"),
             ("(044) 3901234", .text, "none"), ("0443901234", nil, "none"),
             ("+380443901234", nil, "none"),
             ("3901234", .characters, "none"), ("Studio 54", .name, "none"),
-            ("order 3901234", .text, "none"),
+            ("order 3901234", .text, "none"), ("20270104", .text, "none"), ("1234567", nil, "none"),
         ]
         for row in rows {
             let variable = try english.pronounce(
                 Variable(name: "x", value: row.value),
                 as: row.kind
             )
-            #expect(AmountsHeader.value(for: [variable], in: "en-US") == row.header, "\(row.value)")
+            let money: Set<String> = row.kind == .money ? ["x"] : []
+            let header = AmountsHeader.value(for: [variable], declaredMoney: money, in: "en-US")
+            #expect(header == row.header, "\(row.value)")
+        }
+    }
+
+    @Test("a node that lacks the flow names whatever could have been declared as money")
+    func amountsOfUnknownFlow() {
+        for (value, header) in [
+            ("2000000", "2000000"), ("0443901234", "none"), ("order 39", "none"),
+        ] {
+            let variables = [Variable(name: "x", value: value)]
+            #expect(AmountsHeader.value(for: variables, declaredMoney: nil, in: "en-US") == header)
         }
     }
 

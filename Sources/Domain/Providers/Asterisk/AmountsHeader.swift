@@ -8,8 +8,13 @@ package enum AmountsHeader {
     private static let arabicMarks: [Character: Character] = ["\u{66b}": ".", "\u{66c}": ","]
 
     /// The numbers as the prompts have them, such as `1250; 50` for 1250 euros and 50 cents.
-    package static func value(for variables: [Variable], in language: String) -> String {
-        let numbers = variables.filter(Pronouncer(language: language).mayBeAmount)
+    package static func value(
+        for variables: [Variable],
+        declaredMoney: Set<String>?,
+        in language: String
+    ) -> String {
+        let pronouncer = Pronouncer(language: language)
+        let numbers = variables.filter { pronouncer.isAmount($0, declaredMoney: declaredMoney) }
             .flatMap { Self.numbers(in: $0.spoken ?? $0.value) }
         return numbers.isEmpty ? noAmounts : numbers.joined(separator: "; ")
     }

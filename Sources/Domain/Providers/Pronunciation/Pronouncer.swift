@@ -85,24 +85,20 @@ package struct Pronouncer: Sendable {
             && (word == word.uppercased() || !Currency.codes.contains(word.uppercased()))
     }
 
-    /// Whether a recorded variable may be money; an attempt does not record the kinds, and a flow need not declare them.
-    func mayBeAmount(_ variable: Variable) -> Bool {
+    /// Whether a recorded variable is declared as money, is named `amount`, or has a currency.
+    ///
+    /// An attempt does not record the kinds, so `declaredMoney` is `nil` at a node that lacks its flow.
+    func isAmount(_ variable: Variable, declaredMoney: Set<String>?) -> Bool {
         let text = Self.normalized(variable.value)
-        guard text.contains(where: \.isDigit) else { return false }
         let words = text.split { !$0.isLetter && !$0.isCurrencySymbol }
         if variable.name == "amount" || words.contains(where: { isCurrency(String($0)) }) {
             return true
         }
+        if let declaredMoney { return declaredMoney.contains(variable.name) }
+        // Without the declarations, whatever an open would accept as money is checked.
         guard let amount = try? Amount(text, decimalMark: nil, in: language, dollarSign: dollarSign)
         else { return false }
-        if let spoken = variable.spoken {
-            return !amount.hasUnknownText
-                && (spoken.count == 1 || spoken != Spelling.characters(text))
-        }
-        let isPhoneNumber =
-            text.hasPrefix("0") && text.count > 1 && !text.contains(where: ".,".contains)
-        // The words behind a number may be an unknown currency.
-        return !isPhoneNumber && (!amount.hasUnknownText || text.first?.isDigit == true)
+        return !amount.hasUnknownText && (variable.spoken != nil || amount.words == text)
     }
 
     private func requireSpeakable(_ text: String, example: String) throws(Refusal) {

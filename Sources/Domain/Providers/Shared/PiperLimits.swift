@@ -1,6 +1,6 @@
 /// The numbers that Piper says like others, or not at all; most are faults of espeak-ng 1.52, whose phonemes it takes.
 ///
-/// Piper cannot be asked, since it never makes the same sound twice. `Tests/interop voices` checks these tables.
+/// Piper cannot be asked for its phonemes. `Tests/interop voices` checks these tables.
 package struct PiperLimits {
     /// By language, a number from which on it goes wrong.
     private static let firstWrongNumbers: [String: UInt64] = [

@@ -19,6 +19,8 @@ final class ResponseRenderer {
     private let keys: AttemptKeys
     private let signer: ProofSigner
     private let defaultFlow: FlowDefinition
+    /// By flow, the names of the variables that it declares as money.
+    private var declaredMoney: [String: Set<String>] = [:]
     private let metrics: RequestMetrics
 
     init(_ configuration: NodeConfiguration, _ secrets: Secrets, _ metrics: RequestMetrics) {
@@ -30,6 +32,10 @@ final class ResponseRenderer {
             AttemptKeys(secrets.digestKey), flow.definition.withDigest, metrics
         )
         signer = ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys)
+        for flow in configuration.flows {
+            let money = flow.variableKinds?.filter { $0.value == .money } ?? [:]
+            declaredMoney[flow.name] = Set(money.keys)
+        }
     }
 
     var proofKeys: Response { .json(signer.keySet) }
@@ -194,7 +200,11 @@ final class ResponseRenderer {
         guard let flow = replica.machine.flow(answer.flow) else {
             fatalError("invariant broken: an attempt's flow \(answer.flow) is not known")
         }
-        let dialogue = platform.dialogue(in: flow, variables: answer.variables)
+        let dialogue = platform.dialogue(
+            in: flow,
+            variables: answer.variables,
+            declaredMoney: declaredMoney[flow.name]
+        )
         // An acknowledgement has no redirect.
         guard case .some = answer.proof, platform.received.wantsDocument else {
             return dialogue.response(to: answer, wasHeld: hasWaited)
@@ -211,7 +221,8 @@ final class ResponseRenderer {
         }
         return exchange.platform?.dialogue(
             in: flow,
-            variables: replica.machine.variables(of: attempt)
+            variables: replica.machine.variables(of: attempt),
+            declaredMoney: declaredMoney[flow.name]
         )
     }
 
