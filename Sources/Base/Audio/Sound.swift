@@ -33,6 +33,12 @@ package struct Sound: Hashable, Sendable {
         return Sound(rate: rate, samples: Array(samples[kept]))
     }
 
+    /// The same sound after a silence.
+    package func delayed(by silence: Duration) -> Sound {
+        let count = Int(silence / .seconds(1) * Double(rate))
+        return Sound(rate: rate, samples: repeatElement(0, count: count) + samples)
+    }
+
     /// Lowers the rate to a telephone's.
     ///
     /// A windowed sinc filter removes what would otherwise alias.

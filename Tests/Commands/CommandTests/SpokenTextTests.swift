@@ -65,6 +65,22 @@ struct SpokenTextTests {
         #expect(numbers.filter(\.isLikePhoneNumber).map(\.text) == ["0 800 500 500"])
     }
 
+    @Test("espeak-ng is found behind another program and in a script")
+    func phonemeCommand() {
+        let rows: [(speech: [String], command: String?)] = [
+            (["espeak-ng", "-v", "cs"], "espeak-ng -v cs -q -x"),
+            (["nice", "/usr/bin/espeak-ng"], "nice /usr/bin/espeak-ng -q -x"),
+            (
+                ["sh", "-c", "cat | espeak-ng --stdin -v cs| sox - -t wav -"],
+                "espeak-ng --stdin -v cs -q -x"
+            ),
+            (["/opt/espeak-client"], nil),
+        ]
+        for row in rows {
+            #expect(EspeakPhonemes.command(for: row.speech)?.joined(separator: " ") == row.command)
+        }
+    }
+
     @Test("Piper is not given a number that it would drop, or say like another")
     func limits() {
         #expect(!PiperLimits(language: "he-IL").says(250, withFraction: false))

@@ -6,6 +6,7 @@ import os
 import re
 import subprocess
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
@@ -26,6 +27,7 @@ PIPERS_ESPEAK = "1.52"
 PAYMENTS = [
     ("he", "250 ILS", ["1.51"]),
     ("cs", "12000000 CZK", ["1.51"]),
+    ("cs", "20000000 CZK", ["1.51"]),
     ("cs", "12345678 CZK", ["1.51"]),
     ("cs", "12000 CZK", []),
     ("cs", "2000000 CZK", []),
@@ -115,10 +117,58 @@ def other_numbers(cluster: Cluster) -> None:
     assert not approves(cluster, ESPEAK, "uk", "hotline", detail="2000000 UAH")
 
 
+def order_numbers(cluster: Cluster) -> None:
+    """Only a declaration, the name `amount` or a currency makes a number an amount."""
+    speech = [ESPEAKS[min(ESPEAKS)], *ESPEAK[1:]]
+    assert approves(cluster, speech, "cs", "declared", total="250 CZK", order="20270104")
+    assert approves(cluster, speech, "ru", "order", amount="250 RUB", order="1234567")
+    assert approves(cluster, speech, "uk", "declared", total="2000", order="2000000")
+    assert not approves(cluster, speech, "uk", "declared", total="2000000", order="2000")
+
+
+def extra_runs(cluster: Cluster) -> None:
+    """A speech server's client with one scratch file; its sample is remembered, and the record may be lost."""
+    texts, lock, client = (cluster.directory / name for name in ("server.txt", "server.lock", "client"))
+    client.write_text(f"set -e; mkdir {lock}; sleep 0.2; tee -a {texts} | espeak-ng --stdin --stdout; rmdir {lock}\n")
+
+    def samples() -> int:
+        texts.write_text("")
+        assert approves(cluster, ["sh", str(client)], "en", "order", amount="1249.99 EUR", order="3948571926")
+        return sum(text.isdigit() for text in texts.read_text().splitlines())
+
+    others = set(cluster.directory.glob("verdict-voice-*"))
+    assert [samples(), samples()] == [1, 0]
+    (record,) = set(cluster.directory.glob("verdict-voice-*")) - others
+    assert record.stat().st_mode & 0o777 == 0o600
+    for damage in record.unlink, lambda: record.chmod(0o666), lambda: os.utime(record, (0, time.time() - 3601)):
+        damage()
+        assert [samples(), samples()] == [1, 0]
+
+
+def espeak_runs(cluster: Cluster) -> None:
+    runs, program = cluster.directory / "runs.txt", cluster.directory / "counting" / "espeak-ng"
+    program.parent.mkdir()
+    program.write_text(f'#!/bin/sh\necho "$*" >>{runs}\nexec espeak-ng "$@"\n')
+    program.chmod(0o755)
+    speech = [str(program), *ESPEAK[1:]]
+    attempt = open_attempt(cluster, "runs", flow="all", variables={"amount": "1249.99 EUR"})
+    call = agi.play(cluster, attempt, speech, "1")
+    first, *others = runs.read_text().splitlines()
+    assert first.endswith("-q -x") and len(others) == len(call["prompts"]), (first, others)
+
+
+def gaps(cluster: Cluster) -> None:
+    attempt = open_attempt(cluster, "gaps", flow="payment", variables={"amount": "250 EUR", "payee": "472"})
+    (_, no_keys), (gap, keys), *_ = agi.play(cluster, attempt, ESPEAK, "1")["prompts"]
+    assert gap >= 0.39 and "1" in keys and not no_keys, (gap, keys)
+
+
 def spellings(cluster: Cluster) -> None:
     for speech in [*ESPEAK[:-2], "-vuk"], ["env", *ESPEAK[:-1], "zle/uk+f3"], ["sh", "-c", " ".join(ESPEAK)]:
         assert not approves(cluster, speech, "uk", amount="2000000 UAH"), speech
         assert approves(cluster, speech, "uk", amount="2000 UAH"), speech
+        if "1.51" in ESPEAKS and "{language}" in speech[-1]:
+            assert not approves(cluster, speech, "cs", amount="20000000 CZK"), speech
 
 
 def natural_voices(cluster: Cluster) -> None:
@@ -128,7 +178,8 @@ def natural_voices(cluster: Cluster) -> None:
     for language, amount, is_said in ("he", "250", False), ("uk", "2000000", False), ("uk", "2000", True):
         assert approves(cluster, ["sh", str(piper)], language, amount=amount) == is_said, (language, amount)
     slow_without_digits = ["sh", "-c", "sleep 0.5; tr 0-9 ' ' | espeak-ng --stdin --stdout"]
-    assert not approves(cluster, slow_without_digits, "en", amount="250 EUR")
+    for _ in range(2):
+        assert not approves(cluster, slow_without_digits, "en", amount="250 EUR")
 
 
 def noting(cluster: Cluster, attempt: str, delay: float) -> tuple[list[str], Path]:
@@ -219,7 +270,16 @@ def time_piper(cluster: Cluster) -> None:
 def main() -> None:
     with local_cluster() as cluster:
         prompt = {"prompt": "Example Bank, the sum: {amount}."}
+        order = {"prompt": "{amount}, order {order}."}
+        total = {"prompt": "{total}, order {order}."}
         flows = {
+            "order": order | {"kind": "approve", "languages": {"ru": order}},
+            "declared": total
+            | {
+                "kind": "approve",
+                "variables": {"total": "money", "order": "text"},
+                "languages": {"cs": total, "uk": total},
+            },
             "all": prompt | {"kind": "approve", "languages": dict.fromkeys(espeak_voices(), prompt)},
             "hotline": {"kind": "approve", "language": "uk", "prompt": "Банк, (044) 3901234: {detail}."},
             "chinese": {"kind": "approve", "language": "zh-CN", "prompt": CHINESE},
@@ -228,9 +288,12 @@ def main() -> None:
         every_language(cluster)
         cluster.start(*NODES)
         with ThreadPoolExecutor() as pool:
-            checks = faulty_numbers, other_numbers, spellings, natural_voices, older_node
+            checks = faulty_numbers, other_numbers, order_numbers, spellings, natural_voices, older_node
             for check in [pool.submit(check, cluster) for check in checks]:
                 check.result()
+        extra_runs(cluster)
+        espeak_runs(cluster)
+        gaps(cluster)
         long_payees(cluster)
         slow_voice(cluster)
         late_espeak(cluster)

@@ -2,98 +2,102 @@ import Audio
 import Client
 import Providers
 
-/// Has the voice say an amount in private first, since voices drop and confuse numbers without an error.
+/// Finds out whether the voice can say a call's amounts, since voices drop and confuse numbers without an error.
+///
+/// espeak-ng is asked for its phonemes. Any other voice must make a sound for a sample number.
 final class AmountCheck {
     private typealias Speech = CallDocument.Speech
 
     /// Piper makes a loud click of digits that it drops, so only a long sound shows that a voice has numbers.
     private static let sampleNumber = "987654"
     private static let minSampleSeconds = 0.3
-    private static let maxParallelRuns = 4
 
     private let voice: SpeechCommand
-    /// Makes the sample, beside the voice's own prompts.
-    private let sampler: SpeechCommand
-    /// `nil` if any number may be an amount.
-    private var amounts: [SpokenNumber]? = []
+    /// The current document's numbers, by a speech without text that stands for their language and voice.
+    private var unchecked: [Speech: Set<SpokenNumber>] = [:]
     /// A repeated prompt costs no further run.
-    private var sounds: [Speech: Sound] = [:]
-    private var repeatsItself: [Speech: Bool] = [:]
+    private var passed: [Speech: Set<SpokenNumber>] = [:]
+    private var failure: CommandFailure?
 
-    init(of voice: SpeechCommand) {
-        self.voice = voice
-        sampler = voice.another()
-    }
+    init(of voice: SpeechCommand) { self.voice = voice }
 
-    /// Starts on the sample, so that a slow voice loads its model during the document's first pause.
-    func prepare(for document: CallDocument, saying speeches: ArraySlice<CallDocument.Speech>) {
-        amounts = document.amounts.map(SpokenNumber.all) ?? (document.hasVariables ? nil : [])
-        guard let first = speeches.first(where: { !numbers(in: $0).isEmpty }) else { return }
-        let sample = first.saying(Self.sampleNumber)
-        if sounds[sample] == nil { sampler.prepare(sample) }
-    }
-
-    /// Throws unless the voice can say each amount in the prompt.
-    func check(_ speech: CallDocument.Speech) throws(CommandFailure) {
-        for number in numbers(in: speech) {
-            guard try !canSay(number, in: speech) else { continue }
-            throw voice.failure("cannot say numbers such as this amount; use another", speech)
+    func expect(_ speeches: ArraySlice<CallDocument.Speech>, of document: CallDocument) {
+        for speech in speeches {
+            let style = speech.saying("")
+            let numbers = Set(Self.amounts(in: speech, of: document)).subtracting(
+                passed[style] ?? []
+            )
+            if !numbers.isEmpty { unchecked[style, default: []].formUnion(numbers) }
         }
     }
 
-    private func numbers(in speech: Speech) -> [SpokenNumber] {
+    /// Does the work now, as during a pause, and leaves any failure to `require()`.
+    func run() {
+        defer { unchecked = [:] }
+        do throws(CommandFailure) {
+            for (style, numbers) in unchecked {
+                guard try canSay(numbers, in: style) else {
+                    throw voice.failure(
+                        "cannot say numbers such as this amount; use another",
+                        style
+                    )
+                }
+                passed[style, default: []].formUnion(numbers)
+            }
+        } catch {
+            failure = error
+        }
+    }
+
+    /// Throws unless the voice can say the document's amounts; only once, so that the apology can be played.
+    func require() throws(CommandFailure) {
+        run()
+        if let failure = failure.take() { throw failure }
+    }
+
+    private static func amounts(in speech: Speech, of document: CallDocument) -> [SpokenNumber] {
         let text = SpokenText.of(speech.text)
-        guard let amounts else {
+        guard let amounts = document.amounts else {
+            // A node before 0.9.0 does not name them.
+            guard document.hasVariables else { return [] }
             return SpokenNumber.all(in: text).filter { !$0.isLikePhoneNumber }
         }
         let digits = text.filter(\.isNumber)
-        return amounts.filter { digits.contains($0.digits) }
+        return SpokenNumber.all(in: amounts).filter { digits.contains($0.digits) }
     }
 
-    private func canSay(_ number: SpokenNumber, in speech: Speech) throws(CommandFailure) -> Bool {
-        let limits = PiperLimits(language: speech.language ?? SpeechCommand.defaultLanguage)
-        let hasLimits = voice.usesPiper || voice.usesEspeak && limits.alsoLimitEspeak
-        if hasLimits, !limits.says(number.whole, withFraction: number.hasFraction) {
-            return false
+    private func canSay(_ numbers: Set<SpokenNumber>, in style: Speech) throws(CommandFailure)
+        -> Bool
+    {
+        let limits = PiperLimits(language: style.language ?? SpeechCommand.defaultLanguage)
+        let isWithinLimits = numbers.allSatisfy {
+            limits.says($0.whole, withFraction: $0.hasFraction)
         }
-        let sample = speech.saying(Self.sampleNumber)
-        let audible = try sound(of: sample).trimmed()
+        let pairs = numbers.flatMap(\.contrasts)
+        let needed = numbers.map(\.text) + pairs.map(\.0)
+        guard let phonemes = try voice.phonemes(of: needed + pairs.map(\.1), in: style) else {
+            let hasLimits = voice.usesPiper || voice.usesEspeak
+            guard isWithinLimits || !hasLimits else { return false }
+            return try saysDigits(in: style)
+        }
+        guard isWithinLimits || !limits.alsoLimitEspeak,
+            needed.allSatisfy({ phonemes[$0] != "" }),
+            pairs.allSatisfy({ phonemes[$0.0] != phonemes[$0.1] })
+        else { return false }
+        if voice.isEspeak { return true }
+        // A wrapper may change the text on its way to espeak-ng.
+        return try saysDigits(in: style)
+    }
+
+    private func saysDigits(in style: Speech) throws(CommandFailure) -> Bool {
+        let pass = VoicePass(for: try voice.words(for: style))
+        if pass.isRecent { return true }
+        let audible = try voice.recording(of: style.saying(Self.sampleNumber)).trimmed()
         guard Double(audible.samples.count) >= Self.minSampleSeconds * Double(audible.rate) else {
             return false
         }
-        guard try isComparable(sample) else { return true }
-        let pairs = number.contrasts.map { (speech.saying($0.0), speech.saying($0.1)) }
-        let needed = [speech.saying(number.text)] + pairs.map(\.0)
-        try makeSounds(of: needed + pairs.map(\.1))
-        for text in needed where try sound(of: text).trimmed().samples.isEmpty { return false }
-        for (one, other) in pairs where try sound(of: one).isLike(sound(of: other)) { return false }
+        pass.record()
         return true
-    }
-
-    /// Comparisons would keep the caller of a slow voice waiting, and find nothing in a voice that varies.
-    private func isComparable(_ sample: Speech) throws(CommandFailure) -> Bool {
-        if voice.usesEspeak { return true }
-        if repeatsItself[sample] == nil, !voice.isSlow {
-            repeatsItself[sample] = try sound(of: sample).isLike(sampler.recording(of: sample))
-        }
-        return repeatsItself[sample] == true
-    }
-
-    private func sound(of speech: Speech) throws(CommandFailure) -> Sound {
-        if let known = sounds[speech] { return known }
-        let sound = try sampler.recording(of: speech)
-        sounds[speech] = sound
-        return sound
-    }
-
-    private func makeSounds(of speeches: [Speech]) throws(CommandFailure) {
-        var missing = Array(Set(speeches).subtracting(sounds.keys))[...]
-        while !missing.isEmpty {
-            let runs = missing.prefix(Self.maxParallelRuns).map { ($0, voice.another()) }
-            missing.removeFirst(runs.count)
-            for (speech, command) in runs { command.prepare(speech) }
-            for (speech, command) in runs { sounds[speech] = try command.recording(of: speech) }
-        }
     }
 }
 

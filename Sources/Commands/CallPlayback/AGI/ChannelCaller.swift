@@ -10,6 +10,8 @@ final class ChannelCaller: Caller {
     private static let defaultKeySeconds = 5
     /// The special information tone of ITU-T E.180, for a failure that cannot be put into words.
     private static let failureTone = "950/330,1400/330,1800/330,0/1000"
+    /// Without it, a payee's last digits run into the instructions.
+    private static let gapBetweenPrompts = Duration.milliseconds(400)
 
     private let channel: AGIChannel
     private let speechCommand: SpeechCommand
@@ -17,6 +19,8 @@ final class ChannelCaller: Caller {
     /// Its language and voice serve for what this program says itself.
     private var lastSpeech = CallDocument.Speech(text: "")
     private var lastSoundAt = ContinuousClock.now
+    /// When the last prompt ended, unless an entry has come since.
+    private var lastPromptEnd: ContinuousClock.Instant?
     /// The prompts of the current document that have not been played.
     private var upcoming: ArraySlice<CallDocument.Speech> = []
     /// The call has gone to a target, so the dialplan goes on.
@@ -39,7 +43,7 @@ final class ChannelCaller: Caller {
             ? document.joinedSteps { "\($0.dropLast($0.hasSuffix(",") ? 1 : 0))! \($1)" }
             : document.steps
         upcoming = steps.flatMap(\.speeches)[...]
-        amountCheck.prepare(for: document, saying: upcoming)
+        amountCheck.expect(upcoming, of: document)
         return steps
     }
 
@@ -47,7 +51,12 @@ final class ChannelCaller: Caller {
         _ = try play(speech, interruptedBy: "")
     }
 
-    func pause(seconds: Int) { channel.wait(.seconds(seconds)) }
+    func pause(seconds: Int) {
+        let end = ContinuousClock.now + .seconds(seconds)
+        amountCheck.run()
+        channel.wait(ContinuousClock.now.duration(to: end))
+        lastPromptEnd = nil
+    }
 
     func wait() { channel.checkLine() }
 
@@ -65,6 +74,7 @@ final class ChannelCaller: Caller {
             keys.append(key)
         }
         lastSoundAt = .now
+        lastPromptEnd = nil
         hasTimedOut = keys.count < gather.maxDigits && keys.last != "#"
         return hasHungUp ? .hangUp : .press(keys)
     }
@@ -106,30 +116,38 @@ final class ChannelCaller: Caller {
         return speech
     }
 
+    /// The time that the voice has taken is silence already.
+    private var remainingGap: Duration {
+        lastPromptEnd.map { max(.zero, Self.gapBetweenPrompts - $0.duration(to: .now)) } ?? .zero
+    }
+
     /// Returns the key that interrupted the prompt, and throws unless it was played or the caller has gone.
     private func play(_ speech: CallDocument.Speech, interruptedBy keys: String)
         throws(CommandFailure)
         -> Character?
     {
         guard !hasHungUp else { return nil }
+        try amountCheck.require()
         // A slow voice must not cost a caller the first digits of their entry.
         var early: Character?
         let sound = try speechCommand.sound(of: speech) {
             early = channel.key(within: .milliseconds(20)).flatMap { keys.contains($0) ? $0 : nil }
             return early == nil && !hasHungUp
         }
-        if !hasHungUp { try amountCheck.check(speech) }
         if upcoming.first == speech { upcoming.removeFirst() }
         guard let sound, !sound.samples.isEmpty else { return early }
         if speechCommand.isSlow, let next = upcoming.first { speechCommand.prepare(next) }
-        let file = try SpeechFile(sound)
+        // The gap is a part of the file, so a key in it counts as in the prompt.
+        let played = sound.delayed(by: remainingGap)
+        let file = try SpeechFile(played)
         defer {
             file.delete()
             (lastSpeech, lastSoundAt) = (speech, .now)
+            lastPromptEnd = .now
         }
         switch channel.play(
             file.name,
-            samples: sound.samples.count,
+            samples: played.samples.count,
             interruptedBy: keys
         )
         {

@@ -25,16 +25,13 @@ final class SpeechCommand {
 
     deinit { _ = ahead?.child.stop() }
 
-    /// The same program, to run beside this one.
-    func another() -> SpeechCommand { SpeechCommand(words) }
-
     /// Starts on a prompt that will probably be next; `sound(of:isWanted:)` reports any failure.
     func prepare(_ speech: CallDocument.Speech) {
-        _ = ahead.take()?.child.stop()
         ahead = (try? launch(speech)).map { (speech, $0) }
     }
 
-    private func launch(_ speech: CallDocument.Speech) throws(CommandFailure) -> ChildProcess {
+    /// The program and its arguments for a prompt's language and voice.
+    func words(for speech: CallDocument.Speech) throws(CommandFailure) -> [String] {
         let language = speech.language ?? Self.defaultLanguage
         let voice = speech.voice ?? language
         // They become arguments, so they must not look like an option or leave a folder.
@@ -44,9 +41,22 @@ final class SpeechCommand {
         let arguments = words.dropFirst().map {
             $0.replacing("{language}", with: language).replacing("{voice}", with: voice)
         }
-        let text = SpokenText.of(speech.text)
+        return [words[0]] + arguments
+    }
+
+    private func launch(_ speech: CallDocument.Speech) throws(CommandFailure) -> ChildProcess {
+        try launch(words(for: speech), input: SpokenText.of(speech.text) + "\n")
+    }
+
+    private func launch(_ words: [String], input: String) throws(CommandFailure) -> ChildProcess {
+        // A wrapper may have one scratch file, so runs never overlap.
+        _ = ahead.take()?.child.stop()
         do {
-            return try ChildProcess(arguments, program: words[0], input: Array("\(text)\n".utf8))
+            return try ChildProcess(
+                Array(words.dropFirst()),
+                program: words[0],
+                input: Array(input.utf8)
+            )
         } catch {
             throw CommandFailure(.no, "the speech command has failed: \(error.message)")
         }
@@ -56,8 +66,8 @@ final class SpeechCommand {
     var usesPiper: Bool { words.contains { $0.contains("piper") } }
     var usesEspeak: Bool { !usesPiper && words.contains { $0.contains("espeak") } }
 
-    private var program: Substring? { words[0].split(separator: "/").last }
-    private var isEspeak: Bool { program == "espeak-ng" || program == "espeak" }
+    /// The program is espeak-ng itself.
+    var isEspeak: Bool { EspeakPhonemes.isEspeak(words[0]) }
 
     func failure(_ problem: String, _ speech: CallDocument.Speech) -> CommandFailure {
         let language = speech.language ?? Self.defaultLanguage
@@ -90,6 +100,24 @@ final class SpeechCommand {
             ? Sound(rate: Sound.telephoneRate, samples: []) : try decode(wav, of: speech)
     }
 
+    /// The phonemes of each text, from one run; `nil` for a voice that cannot be asked.
+    func phonemes(of texts: [String], in speech: CallDocument.Speech) throws(CommandFailure)
+        -> [String: String]?
+    {
+        guard usesEspeak, let command = EspeakPhonemes.command(for: try words(for: speech)) else {
+            return nil
+        }
+        do {
+            let child = try launch(command, input: EspeakPhonemes.input(for: texts))
+            let output = try output(of: child, for: speech, isWanted: { true }, waitsItself: false)
+            return output.flatMap { EspeakPhonemes.read($0, of: texts) }
+        } catch {
+            // A script's espeak-ng may need its shell; any real fault fails the sample too.
+            if hasTimedOut { throw error }
+            return nil
+        }
+    }
+
     private func decode(_ wav: [UInt8], of speech: CallDocument.Speech) throws(CommandFailure)
         -> Sound
     {
@@ -99,13 +127,24 @@ final class SpeechCommand {
         return sound
     }
 
-    /// `waitsItself` says that `isWanted` takes a moment, so that this need not sleep.
     private func output(for speech: CallDocument.Speech, isWanted: () -> Bool, waitsItself: Bool)
         throws(CommandFailure) -> [UInt8]?
     {
-        func failure(_ problem: String) -> CommandFailure { self.failure(problem, speech) }
         if ahead?.speech != speech { _ = ahead.take()?.child.stop() }
         let child = if let prepared = ahead.take()?.child { prepared } else { try launch(speech) }
+        return try output(of: child, for: speech, isWanted: isWanted, waitsItself: waitsItself)
+    }
+
+    /// `waitsItself` says that `isWanted` takes a moment, so that this need not sleep.
+    private func output(
+        of child: ChildProcess,
+        for speech: CallDocument.Speech,
+        isWanted: () -> Bool,
+        waitsItself: Bool
+    )
+        throws(CommandFailure) -> [UInt8]?
+    {
+        func failure(_ problem: String) -> CommandFailure { self.failure(problem, speech) }
         let start = ContinuousClock.now
         while !child.isSilent || !child.hasExited {
             let (time, count) = (start.duration(to: .now), child.unreadOutput.count)

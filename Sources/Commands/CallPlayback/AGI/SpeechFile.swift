@@ -12,10 +12,14 @@ struct SpeechFile {
     /// The name that Asterisk takes, which adds the format's extension itself.
     var name: String { "\(folder)/prompt" }
 
-    init(_ sound: Sound) throws(CommandFailure) {
-        let parent = unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? ""
+    static var temporaryDirectory: String {
+        let path = unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? ""
         // Asterisk would look for a relative name among its own sounds.
-        folder = "\(parent.hasPrefix("/") ? parent : "/tmp")/verdict-agi-\(randomHex(bytes: 12))"
+        return path.hasPrefix("/") ? path : "/tmp"
+    }
+
+    init(_ sound: Sound) throws(CommandFailure) {
+        folder = "\(Self.temporaryDirectory)/verdict-agi-\(randomHex(bytes: 12))"
         try makeDirectory(folder)
         do {
             try write(sound.rawBytes, to: "\(name).sln", mode: 0o600)
