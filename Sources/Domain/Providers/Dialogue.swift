@@ -21,7 +21,7 @@ package struct Dialogue {
     private let received: NormalizedCallback
     private let flow: FlowDefinition
     private let variables: [Variable]
-    /// The variables that the flow declares as money; `nil` if this node lacks the flow.
+    /// The variables that the flow declares as money; `nil` if this node's settings lack that definition.
     private let declaredMoney: Set<String>?
     private let keys: AttemptKeys
 

@@ -68,11 +68,11 @@ struct SpokenTextTests {
     @Test("espeak-ng is found behind another program and in a script")
     func phonemeCommand() {
         let rows: [(speech: [String], command: String?)] = [
-            (["espeak-ng", "-v", "cs"], "espeak-ng -v cs -q -x"),
-            (["nice", "/usr/bin/espeak-ng"], "nice /usr/bin/espeak-ng -q -x"),
+            (["espeak-ng", "-v", "cs"], "espeak-ng -v cs --stdin -q -x"),
+            (["nice", "/usr/bin/espeak-ng"], "nice /usr/bin/espeak-ng --stdin -q -x"),
             (
                 ["sh", "-c", "cat | espeak-ng --stdin -v cs| sox - -t wav -"],
-                "espeak-ng --stdin -v cs -q -x"
+                "sh -c cat | espeak-ng --stdin -v cs --stdin -q -x"
             ),
             (["/opt/espeak-client"], nil),
         ]

@@ -139,6 +139,7 @@ struct PronouncerTests {
             ("+380443901234", nil, "none"),
             ("3901234", .characters, "none"), ("Studio 54", .name, "none"),
             ("order 3901234", .text, "none"), ("20270104", .text, "none"), ("1234567", nil, "none"),
+            ("20000000 czk", nil, "20000000"),
         ]
         for row in rows {
             let variable = try english.pronounce(

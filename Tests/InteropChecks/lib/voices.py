@@ -124,6 +124,7 @@ def order_numbers(cluster: Cluster) -> None:
     assert approves(cluster, speech, "ru", "order", amount="250 RUB", order="1234567")
     assert approves(cluster, speech, "uk", "declared", total="2000", order="2000000")
     assert not approves(cluster, speech, "uk", "declared", total="2000000", order="2000")
+    assert approves(cluster, speech, "pl", amount="0.99 credits")
 
 
 def extra_runs(cluster: Cluster) -> None:
@@ -143,6 +144,8 @@ def extra_runs(cluster: Cluster) -> None:
     for damage in record.unlink, lambda: record.chmod(0o666), lambda: os.utime(record, (0, time.time() - 3601)):
         damage()
         assert [samples(), samples()] == [1, 0]
+    client.write_text("tr 0-9 ' ' | espeak-ng --stdin --stdout\n")
+    assert not approves(cluster, ["sh", str(client)], "en", amount="250 EUR"), "a changed script is tested again"
 
 
 def espeak_runs(cluster: Cluster) -> None:
@@ -164,7 +167,13 @@ def gaps(cluster: Cluster) -> None:
 
 
 def spellings(cluster: Cluster) -> None:
-    for speech in [*ESPEAK[:-2], "-vuk"], ["env", *ESPEAK[:-1], "zle/uk+f3"], ["sh", "-c", " ".join(ESPEAK)]:
+    for speech in (
+        [*ESPEAK[:-2], "-vuk"],
+        ["env", *ESPEAK[:-1], "zle/uk+f3"],
+        ["sh", "-c", " ".join(ESPEAK)],
+        ["espeak-ng", "--stdout", "-v", "{language}"],
+        ["sh", "-c", 'espeak-ng --stdin --stdout -v "$1" | cat', "sh", "{language}"],
+    ):
         assert not approves(cluster, speech, "uk", amount="2000000 UAH"), speech
         assert approves(cluster, speech, "uk", amount="2000 UAH"), speech
         if "1.51" in ESPEAKS and "{language}" in speech[-1]:
@@ -194,7 +203,7 @@ def long_payees(cluster: Cluster) -> None:
         attempt = open_attempt(cluster, f"payee-{number}", flow="chinese", variables=variables)
         speech, texts = noting(cluster, attempt, 0)
         agi.play(cluster, attempt, speech, "1")
-        request = next(text for text in texts.read_text().splitlines() if not text.isdigit())
+        request = next(text for text in texts.read_text().splitlines() if text and not text.isdigit())
         # Without the tones, since the last one depends on what follows.
         alone, whole = (re.sub(r"\d", "", "".join(phonemes([text], "cmn"))) for text in (98500, request))
         assert alone in whole, request

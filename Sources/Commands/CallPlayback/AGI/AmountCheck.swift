@@ -76,7 +76,9 @@ final class AmountCheck {
         let pairs = numbers.flatMap(\.contrasts)
         let needed = numbers.map(\.text) + pairs.map(\.0)
         guard let phonemes = try voice.phonemes(of: needed + pairs.map(\.1), in: style) else {
-            let hasLimits = voice.usesPiper || voice.usesEspeak
+            // Whether espeak-ng has any numbers depends on its version, which the sample shows.
+            let hasLimits =
+                voice.usesPiper || voice.usesEspeak && limits.says(0, withFraction: false)
             guard isWithinLimits || !hasLimits else { return false }
             return try saysDigits(in: style)
         }

@@ -2,8 +2,8 @@ import Text
 
 /// How to ask the espeak-ng in a speech command for phonemes instead of sound.
 package enum EspeakPhonemes {
-    private static let options = ["-q", "-x"]
-    private static let endsOfShellCommand = "|;&<>)"
+    private static let options = ["--stdin", "-q", "-x"]
+    private static let endsOfShellCommand = "|;&<>\n"
     /// Stress and pauses do not tell one number from another.
     private static let ignoredMarks = " _',|!"
 
@@ -15,9 +15,19 @@ package enum EspeakPhonemes {
     package static func command(for words: [String]) -> [String]? {
         // It may follow another program, such as `env` or `nice`.
         if words.contains(where: isEspeak) { return words + options }
-        let script = words.flatMap { $0.split(separator: " ") }.drop { !isEspeak($0) }
-        let call = script.joined(separator: " ").prefix { !endsOfShellCommand.contains($0) }
-        return call.isEmpty ? nil : call.split(separator: " ").map(String.init) + options
+        // In a shell's script, whatever follows espeak-ng would expect sound.
+        for (place, script) in words.enumerated() {
+            guard let program = script.split(separator: " ").first(where: isEspeak) else {
+                continue
+            }
+            let end = script[program.endIndex...].firstIndex(where: endsOfShellCommand.contains)
+            var command = words
+            command[place] = ([String(script[..<(end ?? script.endIndex)])] + options).joined(
+                separator: " "
+            )
+            return command
+        }
+        return nil
     }
 
     /// An empty line ends a paragraph, so that no number joins the next.

@@ -26,7 +26,8 @@ package struct SpokenNumber: Hashable {
     /// Pairs of texts that sound different if the voice has all the words for this number.
     var contrasts: [(String, String)] {
         let pairs = (digitContrasts + groupContrasts).map { ("\($0.0)", "\($0.1)") }
-        return hasFraction ? pairs + [(text, digits)] : pairs
+        // A leading zero is heard, so 0.99 is not mistaken even if the mark is only a pause.
+        return hasFraction ? pairs + [(text, "\(UInt64(digits) ?? 0)")] : pairs
     }
 
     /// A voice may drop a digit, or the word for its place.

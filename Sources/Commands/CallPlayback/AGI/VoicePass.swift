@@ -12,9 +12,17 @@ struct VoicePass {
 
     /// `words` are the speech command with its language and voice filled in.
     init(for words: [String]) {
-        let digest = SHA256.hash(of: Array(words.joined(separator: "\0").utf8))
+        let identity = (words + words.map(Self.version)).joined(separator: "\0")
+        let digest = SHA256.hash(of: Array(identity.utf8))
         let name = Hex.string(Array(digest.prefix(Self.nameBytes)))
         path = "\(SpeechFile.temporaryDirectory)/verdict-voice-\(geteuid())-\(name)"
+    }
+
+    /// A word may name a script or a model, whose replacement is another voice.
+    private static func version(of word: String) -> String {
+        var status = stat()
+        guard unsafe stat(word, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return "" }
+        return "\(status.st_ino) \(status.st_ctim.tv_sec) \(status.st_ctim.tv_nsec)"
     }
 
     var isRecent: Bool {

@@ -91,6 +91,7 @@ struct Amount {
         }
     }
 
+    var hasCurrency: Bool { currency != nil }
     var hasUnknownText: Bool { currency == nil && !(before + after).isEmpty }
 
     func requireKnownCurrency() throws(Pronouncer.Refusal) {

@@ -87,17 +87,16 @@ package struct Pronouncer: Sendable {
 
     /// Whether a recorded variable is declared as money, is named `amount`, or has a currency.
     ///
-    /// An attempt does not record the kinds, so `declaredMoney` is `nil` at a node that lacks its flow.
+    /// An attempt does not record the kinds, so `declaredMoney` is `nil` if the flow has changed since, or is unknown.
     func isAmount(_ variable: Variable, declaredMoney: Set<String>?) -> Bool {
         let text = Self.normalized(variable.value)
         let words = text.split { !$0.isLetter && !$0.isCurrencySymbol }
-        if variable.name == "amount" || words.contains(where: { isCurrency(String($0)) }) {
-            return true
-        }
+        let amount = try? Amount(text, decimalMark: nil, in: language, dollarSign: dollarSign)
+        let hasCurrency = amount?.hasCurrency == true || words.contains { isCurrency(String($0)) }
+        if variable.name == "amount" || hasCurrency { return true }
         if let declaredMoney { return declaredMoney.contains(variable.name) }
         // Without the declarations, whatever an open would accept as money is checked.
-        guard let amount = try? Amount(text, decimalMark: nil, in: language, dollarSign: dollarSign)
-        else { return false }
+        guard let amount else { return false }
         return !amount.hasUnknownText && (variable.spoken != nil || amount.words == text)
     }
 

@@ -19,8 +19,8 @@ final class ResponseRenderer {
     private let keys: AttemptKeys
     private let signer: ProofSigner
     private let defaultFlow: FlowDefinition
-    /// By flow, the names of the variables that it declares as money.
-    private var declaredMoney: [String: Set<String>] = [:]
+    /// For each configured definition, the names of the variables that its flow declares as money.
+    private var declaredMoney: [FlowDigest: Set<String>] = [:]
     private let metrics: RequestMetrics
 
     init(_ configuration: NodeConfiguration, _ secrets: Secrets, _ metrics: RequestMetrics) {
@@ -34,7 +34,12 @@ final class ResponseRenderer {
         signer = ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys)
         for flow in configuration.flows {
             let money = flow.variableKinds?.filter { $0.value == .money } ?? [:]
-            declaredMoney[flow.name] = Set(money.keys)
+            let definitions =
+                [flow.definition] + flow.translations + flow.levelFourDefinitions
+                + flow.levelSevenDefinitions
+            for definition in definitions {
+                declaredMoney[definition.withDigest.digest] = Set(money.keys)
+            }
         }
     }
 
@@ -203,7 +208,7 @@ final class ResponseRenderer {
         let dialogue = platform.dialogue(
             in: flow,
             variables: answer.variables,
-            declaredMoney: declaredMoney[flow.name]
+            declaredMoney: declaredMoney[flow.digest]
         )
         // An acknowledgement has no redirect.
         guard case .some = answer.proof, platform.received.wantsDocument else {
@@ -222,7 +227,7 @@ final class ResponseRenderer {
         return exchange.platform?.dialogue(
             in: flow,
             variables: replica.machine.variables(of: attempt),
-            declaredMoney: declaredMoney[flow.name]
+            declaredMoney: declaredMoney[flow.digest]
         )
     }
 
