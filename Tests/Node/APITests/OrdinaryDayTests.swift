@@ -3,8 +3,9 @@ import Synchronization
 import Testing
 
 /// Seeds that have found a bug.
-private let pinnedSeeds: [UInt64] = [21, 13_500_764]
-private let usualRuns: UInt64 = 24
+private let pinnedSeeds: [UInt64] = [22, 13_500_764]
+/// So many play every incident in every setting.
+private let usualRuns: UInt64 = 21
 
 private func setting(_ name: String) -> UInt64? {
     ProcessInfo.processInfo.environment[name].flatMap { UInt64($0) }

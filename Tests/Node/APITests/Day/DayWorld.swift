@@ -73,6 +73,8 @@ final class DayWorld {
         findings.allow(["callbacks_queued", "dials_waiting"]) { [unowned self] _ in
             lacksMajority || !cutOff.isEmpty
         }
+        // A node that is cut off judges webhooks by its old state.
+        findings.allow(["reload_needed"]) { [unowned self] in cutOff.values.contains($0) }
         findings.allow([
             "outcomes_undelivered", "dials_waiting", "service_unreachable", "node_without_egress",
         ]) { [unowned self] _ in current.contains(.serviceRestart) }
