@@ -39,7 +39,7 @@ let unoptimized: [SwiftSetting] = [
     .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
 ]
 
-/// For test equipment: unoptimised code is twice as large, and `cluster/package` limits the binary's size.
+/// For test equipment and clients: unoptimised code is twice as large, and `cluster/package` limits the binary's size.
 let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 /// The folders of `Sources` and `Tests`; only tests are end-to-end.
@@ -228,7 +228,7 @@ let commands: [Target] = [
             "Configuration", "Digest", "HTTP", "Reactor", "TLS", "CLinux", "Findings", "Text",
             "ConfigurationIO",
         ],
-        flags: unoptimized
+        flags: small
     ),
     // Optimised, because `verdict agi` serves real callers.
     module(
@@ -238,7 +238,7 @@ let commands: [Target] = [
             "Client", "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor",
             "Audio", "Text",
         ],
-        flags: []
+        flags: small
     ),
     module(
         "CLI",
