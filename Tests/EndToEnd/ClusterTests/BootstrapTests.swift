@@ -1,5 +1,6 @@
 @testable import TestSupport
 import FoundationEssentials
+import Glibc
 import HTTP
 import Testing
 
@@ -128,6 +129,9 @@ extension ClusterTests {
             try withCluster(starts: false) { cluster in
                 for node in cluster.numbers { try cluster.setPeerTLS(nil, at: node) }
                 try cluster.found()
+                // The others may have committed the open before node 1 has written it.
+                try cluster.signal(1, SIGTERM)
+                #expect(try cluster.child(1).exitStatus() == 0)
                 for node in cluster.numbers { cluster.kill(node) }
                 let made = try cluster.command(
                     ["recover", "--from", cluster.dataDirectory(of: 1), "--yes"]

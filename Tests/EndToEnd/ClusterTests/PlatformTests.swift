@@ -47,6 +47,8 @@ extension ClusterTests {
                     }
                     """
                 let strict = try preloading(source, in: cluster)
+                // Unlike a real provider, this library also breaks the key schedule of TLS 1.3.
+                try cluster.setPeerTLS(nil, at: 1)
                 #expect(try checkConfig(cluster, strict).status == 0)
                 try cluster.start(1, variables: strict)
                 try cluster.awaitReady()
