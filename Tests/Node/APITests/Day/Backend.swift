@@ -16,7 +16,14 @@ final class Backend {
     private static let repeatPercent = 10
 
     var token: String
+    /// No open has succeeded since one got 503, or since restarted nodes forgot the successes that followed.
+    var awaitsSuccessfulOpen = false
+    /// Those whose numbers were refused since the last successful open.
+    private var refusedSubjects: Set<String> = []
     private unowned let day: Day
+
+    /// Seven people in a row who mistype their numbers cannot be told from that incident.
+    var looksLikeWrongPrefixes: Bool { refusedSubjects.count >= 7 }
 
     init(_ day: Day) {
         self.day = day
@@ -103,12 +110,25 @@ final class Backend {
         }
     }
 
+    private func note(_ response: Response, toOpen request: String) {
+        day.findings.noteCauses()
+        switch response.status {
+        case 201:
+            awaitsSuccessfulOpen = false
+            refusedSubjects = []
+        case 403: refusedSubjects.insert(request.part(after: #""subject":""#, before: "\"") ?? "")
+        case 503: awaitsSuccessfulOpen = true
+        default: break
+        }
+    }
+
     private func send(
         _ request: @escaping () -> String,
         to nodes: @escaping () -> [Int],
         resume: @escaping (Response) throws -> Void
     ) throws {
         try day.agenda.send(request(), to: day.pick(nodes())) { [unowned self] response in
+            if request().hasPrefix("PUT"), let response { note(response, toOpen: request()) }
             if let response, response.status != 503 { return try resume(response) }
             day.agenda.after(0.5) { [unowned self] in
                 try send(request, to: nodes, resume: resume)

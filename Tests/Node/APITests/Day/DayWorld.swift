@@ -61,6 +61,9 @@ final class DayWorld {
         let isOpen = outages.last?.upperBound == .infinity
         if isOutage, !isOpen { outages.append(day.agenda.now ... .infinity) }
         if !isOutage, isOpen { outages.append(outages.removeLast().lowerBound...day.agenda.now) }
+        if current.contains(.majorityDown) || current.contains(.quickRestarts) {
+            day.backend.awaitsSuccessfulOpen = true
+        }
         if nodeEvents > 1 { day.count(Self.overlap) }
     }
 
@@ -73,6 +76,10 @@ final class DayWorld {
         findings.allow(["callbacks_queued", "dials_waiting"]) { [unowned self] _ in
             lacksMajority || !cutOff.isEmpty
         }
+        // A node that has just started finds its queued callbacks, and has not caught up.
+        findings.allow(["callbacks_queued", "reload_needed"]) { [unowned self] in
+            !day.cluster.isRunning($0)
+        }
         // A node that is cut off judges webhooks by its old state.
         findings.allow(["reload_needed"]) { [unowned self] in cutOff.values.contains($0) }
         findings.allow([
@@ -80,6 +87,9 @@ final class DayWorld {
         ]) { [unowned self] _ in current.contains(.serviceRestart) }
         findings.allow(["no_majority", "no_leader", "opens_refused"], severity: "critical") {
             [unowned self] node in lacksMajority || cutOff.values.contains(node)
+        }
+        findings.allow(["opens_refused"], severity: "critical") { [unowned self] _ in
+            day.backend.awaitsSuccessfulOpen || day.backend.looksLikeWrongPrefixes
         }
         for lane in current.indices { drawNext(in: lane) }
     }

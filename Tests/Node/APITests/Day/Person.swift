@@ -286,7 +286,7 @@ final class Person {
         guard habit.followsPrompts else {
             return expect(states != ["verified"], .nobodyPassesUnasked)
         }
-        guard !hasMetOutage else { return }
+        guard !hasMetOutage, call?.hasLostBothNodes != true else { return }
         expect(
             states == ["verified"] && (flow == .otp || call?.hasReachedTarget == true),
             .followerPasses

@@ -13,6 +13,8 @@ final class PlatformCall {
 
     /// It has gone on at another node.
     private(set) var wasMoved = false
+    /// It had moved to its fallback node, which has then stopped too.
+    private(set) var hasLostBothNodes = false
     private(set) var hasReachedTarget = false
     private(set) var endedAt: Double?
     /// How many of the person's entries a node has answered with a document.
@@ -60,7 +62,10 @@ final class PlatformCall {
         day.agenda.after(day.seconds(0...day.pick([1, 1, 60]))) { [unowned self] in
             try post(statusURL, fields, to: destination(of: statusURL)) { [unowned self] response in
                 // A status callback has no fallback URL, and the warning of its loss describes the last hour.
-                if response == nil { day.findings.allowForAnHour("calls_unreported") }
+                // One that a cut-off node has queued is missed too.
+                if response == nil || response?.headers.first("verdict-pending") == "intake" {
+                    day.findings.allowForAnHour("calls_unreported")
+                }
             }
         }
     }
@@ -73,6 +78,9 @@ final class PlatformCall {
         )
         try post(url, fields, to: node) { [unowned self] response in
             transcript.append("\(day.time) \(response?.text ?? "no response")")
+            if response == nil, wasMoved, destination(of: fallbackURL) == node {
+                hasLostBothNodes = true
+            }
             guard let response, response.status == 200 else {
                 return try fallBack(from: url, fields)
             }
