@@ -4,7 +4,7 @@ package import Raft
 /// Tells when files have changed and should be read again.
 ///
 /// It polls, because inotify misses a symbolic link that is swapped higher up in the path.
-package struct FileWatch {
+package struct FileWatch: Sendable {
     private static let interval = Duration.seconds(2)
     /// A certificate that is not valid yet becomes good without a change.
     private static let checksPerRetry = 15

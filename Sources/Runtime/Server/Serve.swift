@@ -60,6 +60,7 @@ package func serve(configurationAt path: String, joins: Bool = false) -> Int32 {
         log.warning("node", "cannot tune the allocator; checkpoints may delay responses")
     }
     var history = MetricsHistory()
+    history.loadedFiles = FileWatch(configuration.reloadedFiles)
     do {
         while true {
             let ending = try run(&configuration, joins: joins, &secrets, tls, &history, log)

@@ -10,6 +10,7 @@ struct StopCheckTests {
         stopping node: Int,
         of count: Int = 3,
         down: Set<Int> = [],
+        refusingToken: Set<Int> = [],
         learners: Set<Int> = [],
         cut: [Set<Int>] = [],
         own: [Int: String] = [:]
@@ -36,7 +37,12 @@ struct StopCheckTests {
             let text = #"{"leader":1,"term":1,"nodes":[\#(rows.joined(separator: ","))]}"#
             return (observer, try JSONDecoder().decode(ClusterView.self, from: Data(text.utf8)))
         }
-        return ClusterSummary(listed, answers: answers, failures: [:]).reasonsNotToStop(node)
+        return ClusterSummary(
+            listed,
+            answers: answers.filter { !refusingToken.contains($0.0) },
+            failures: [:],
+            refusingToken: refusingToken
+        ).reasonsNotToStop(node)
     }
 
     @Test("allows any node of a healthy cluster, and the faulty node itself")
@@ -64,6 +70,17 @@ struct StopCheckTests {
                 == ["node 2 has not caught up", "node 3 is repairing"]
         )
         #expect(try reasons(stopping: 1, learners: [3]) == ["a majority needs 2 of the 2 voters"])
+    }
+
+    @Test("tells a refused token from a node that is down")
+    func refusedToken() throws {
+        let refusal = "refuses tokens.read of the cluster file"
+        #expect(try reasons(stopping: 2, refusingToken: [3]) == ["node 3 \(refusal)"])
+        #expect(try reasons(stopping: 2, refusingToken: [1]) == ["the leader, node 1, \(refusal)"])
+        #expect(
+            try reasons(stopping: 1, down: [2], refusingToken: [3])
+                == ["node 2 does not respond", "node 3 \(refusal)"]
+        )
     }
 
     @Test("judges an older release by what it has applied")

@@ -151,6 +151,29 @@ extension ClusterTests {
             }
         }
 
+        @Test("a reload says so if no file has changed, but not after a renewal or a refusal")
+        func unchangedFiles() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                func saysUnchanged() throws -> Bool {
+                    let run = try cluster.command("reload", "\(cluster.child(1).process)")
+                    #expect(run.status == 0 && run.output == "reloaded\n", "\(run)")
+                    return run.errors.contains("have not changed")
+                }
+                try start(cluster)
+                #expect(try saysUnchanged())
+                try revoke(cluster)
+                #expect(try !saysUnchanged())
+                #expect(try saysUnchanged())
+                try issue(cluster, days: 90)
+                try cluster.awaitLog("certificates reloaded", at: 1)
+                #expect(try !saysUnchanged())
+                try cluster.edit(cluster.configuration(of: 1)) { $0 + "}" }
+                #expect(try reload(cluster).status == 1)
+                try cluster.edit(cluster.configuration(of: 1)) { String($0.dropLast()) }
+                #expect(try !saysUnchanged())
+            }
+        }
+
         @Test("a certificate that has expired in use does not hold up a revocation")
         func expiredInUse() throws {
             try withCluster(nodes: 1, starts: false) { cluster in

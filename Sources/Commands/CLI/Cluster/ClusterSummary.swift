@@ -239,15 +239,14 @@ package struct ClusterSummary: Encodable, Sendable {
 
     /// Empty if the other voters would go on deciding without the node.
     package func reasonsNotToStop(_ node: Int) -> [String] {
-        let asked = nodes.map(\.node)
         guard let judge = answers.first(where: { $0.node == leader })?.view else {
             return [
-                leader.map { "the leader, node \($0), \(StopCheck.silence(of: $0, asked: asked))" }
+                leader.map { "the leader, node \($0), \(StopCheck.silence(of: $0, asked: nodes))" }
                     ?? head
             ]
         }
         if let changing { return ["a change of members is in progress for node \(changing)"] }
-        return StopCheck(leader: judge, answers, asked: asked).reasonsNotToStop(node)
+        return StopCheck(leader: judge, answers, asked: nodes).reasonsNotToStop(node)
     }
 
     /// What a command ends with that needs a leader.

@@ -10,7 +10,7 @@ package enum ReloadCommand {
             Sends SIGHUP to the node with this process ID on this host, and waits for its answer. Exits 1 if the
             node refuses the files, in which case nothing has changed, and 3 if it does not answer.
 
-            It names any changed settings that need a restart.
+            It names any changed settings that need a restart, and warns if no file has changed.
             """,
         options: [.init(name: "--timeout", value: "SECONDS", help: "how long to wait (default 30)")]
     ) { arguments throws(CommandFailure) in

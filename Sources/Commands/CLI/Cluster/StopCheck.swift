@@ -5,18 +5,24 @@ struct StopCheck {
     private let leader: ClusterView
     private let views: [Int: ClusterView]
     /// The nodes of the cluster file.
-    private let asked: [Int]
+    private let asked: [ClusterSummary.Node]
 
-    init(leader: ClusterView, _ answers: [(node: Int, view: ClusterView)], asked: [Int]) {
+    init(
+        leader: ClusterView,
+        _ answers: [(node: Int, view: ClusterView)],
+        asked: [ClusterSummary.Node]
+    ) {
         self.asked = asked
         self.leader = leader
         views = Dictionary(answers.map { ($0.node, $0.view) }) { first, _ in first }
     }
 
     /// Why there is no answer from a node.
-    static func silence(of node: Int, asked: [Int]) -> String {
-        asked.contains(node)
-            ? "does not respond" : "was not asked, because the cluster file is outdated"
+    static func silence(of node: Int, asked: [ClusterSummary.Node]) -> String {
+        guard let row = asked.first(where: { $0.node == node }) else {
+            return "was not asked, because the cluster file is outdated"
+        }
+        return row.refuses_token ? "refuses tokens.read of the cluster file" : "does not respond"
     }
 
     /// Empty if they would.

@@ -8,6 +8,11 @@ import Reactor
 import Replica
 import Telemetry
 
+extension NodeConfiguration {
+    /// Every file that a reload reads, apart from the system's CA bundle.
+    var reloadedFiles: [String] { [source, secretsFile] + pemFiles }
+}
+
 /// Replaces flows, targets, carriers, checkers, webhooks, secrets and certificates while the node runs.
 extension NodeLoop {
     private static let certificateFailure: StaticString =
@@ -25,6 +30,7 @@ extension NodeLoop {
             "the configuration file is invalid; the node goes on, but would not restart"
         do throws(ConfigurationError) {
             let newer = try NodeConfiguration.load(configuration.source)
+            let files = FileWatch(newer.reloadedFiles)
             failure = "secrets not reloaded; the old ones stay in use"
             let loaded = try Secrets.load(newer.secretsFile)
             let fresh = try secrets.replaced(by: loaded, for: newer, running: configuration)
@@ -38,7 +44,12 @@ extension NodeLoop {
             metrics.history.settingsAwaitingRestart = configuration.settingsNeedingRestart(
                 in: newer
             )
-            let warnings = warn(about: newer)
+            var warnings = warn(about: newer)
+            // Kubernetes delivers a changed Secret late, so a reload can come before its files.
+            if metrics.history.loadedFiles?.isUnchanged == true {
+                warnings.append("the node's files have not changed since it last loaded them")
+            }
+            metrics.history.loadedFiles = files
             sender?.report(succeeded: true, warnings.joined(separator: "\n"))
         } catch {
             log.error("node", failure, ["error": .text("\(error)"), "changed": .text("nothing")])

@@ -1,3 +1,4 @@
+import ConfigurationIO
 import Reactor
 
 /// The part of the metrics that lives as long as the process.
@@ -11,6 +12,8 @@ package struct MetricsHistory: Sendable {
     var refusedReload: String?
     /// Those that the last successful reload could not apply.
     var settingsAwaitingRestart: [String] = []
+    /// The node's files as the start or the last successful reload found them.
+    var loadedFiles: FileWatch?
     let startMilliseconds = Clock.wallMilliseconds()
     private let start = Clock.monotonic()
 
