@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Unpacks the container image, and runs the clusters of docs/operate/containers.md from it without an engine.
+# Unpacks the container image, and runs the manual's Compose and Kubernetes nodes from it without an engine.
 # shellcheck source=Tests/InteropChecks/common.bash
 source "$(dirname "${BASH_SOURCE[0]}")/common.bash"
 need binutils ca-certificates curl jq procps python3 python3-yaml umoci
@@ -54,13 +54,14 @@ healthy() {
     (enter "$PWD/root-$1" "${health[@]}")
 }
 
-# try_example NAME BLOCK: creates the files with the page's sh block of that number, and runs the nodes.
+# try_example NAME PAGE: creates the files with the page's first sh block, and runs the nodes.
 try_example() {
     local port host files n hosts=()
     mkdir "$work/$1" && cd "$work/$1"
     port=$(PYTHONPATH=$repository/Tests/InteropChecks/lib python3 -c 'import cluster; print(cluster.free_base_port())')
-    awk -v block="$2" '/^```/ { inside = $0 == "```sh" && ++count == block; next } inside' \
-        "$repository/docs/operate/containers.md" |
+    # Tests/kubernetes also runs the lines for the registry and the manifests.
+    awk '/^```/ { inside = $0 == "```sh" && ++count == 1; next } inside && !/^skopeo|\.yaml/' \
+        "$repository/docs/operate/$2.md" |
         sed "s/verdict init/& --http-port $port --peer-port $((port + 1))/" >page.sh
     PATH=$work/bundle/rootfs/usr/bin:$PATH bash -e page.sh >/dev/null
     # Debian's own Python has python3-yaml.
@@ -92,6 +93,7 @@ try_example() {
     # As in a new StatefulSet, the peers' names resolve only after the nodes have started.
     for n in 1 2 3; do eventually request "$n" /livez; done
     for n in 1 2 3; do echo "127.0.0.$((n + 1)) ${hosts[n - 1]}"; done | tee root-{1,2,3}/etc/hosts
+    if [ "$1" = kubernetes ]; then cli bootstrap --cluster cluster.json; fi
     for n in 1 2 3; do eventually request "$n" /readyz; done
     same "$(stat -c %u "/proc/$(node_of $!)")" "$(stat -c %u root-3/var/lib/verdict)"
 
@@ -128,11 +130,11 @@ try_example() {
     nodes=$(jobs -pr)
     signal_nodes "$(jq -r .config.StopSignal "$config")"
     for n in $nodes; do wait "$n"; done
-    test -f root-1/var/lib/verdict/LOCK
+    find root-1/var/lib/verdict -name LOCK | grep .
     rm node-?.log
 }
 
 echo "== Compose"
-try_example compose 1
+try_example compose containers
 echo "== Kubernetes"
-try_example kubernetes 2
+try_example kubernetes kubernetes

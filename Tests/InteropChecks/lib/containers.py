@@ -6,6 +6,7 @@ written to HOST.health, one argument a line.
 
 import json
 import re
+import shutil
 import sys
 from pathlib import Path
 
@@ -30,37 +31,38 @@ if example.stem == "compose":
         print(host, mounts[image["WorkingDir"]])
     assert volumes == list(documents[0]["volumes"]), volumes
 else:
-    service, budget, stateful_set = documents
-    metadata, spec = stateful_set["metadata"], stateful_set["spec"]
-    pod = spec["template"]["spec"]
-    (container,) = pod["containers"]
-    assert container["image"].endswith(tag), container["image"]
-    mounts = {mount["mountPath"]: mount.get("subPathExpr") for mount in container["volumeMounts"]}
-    # A mounted file survives the replacement of a Secret, but a mounted directory does not.
-    names = [file.name for file in Path("prod/node-1").iterdir()]
-    assert mounts == {data: None} | {f"{image['WorkingDir']}/{name}": f"$(POD)/{name}" for name in names}, mounts
-    assert {f"{port['containerPort']}/tcp" for port in container["ports"]} == set(image["ExposedPorts"])
-    assert spec["serviceName"] == service["metadata"]["name"]
-    # Only evictions respect the budget, and the budget counts ready pods.
-    assert spec["updateStrategy"] == {"type": "OnDelete"}
-    assert budget["spec"] == {"maxUnavailable": 1, "selector": spec["selector"]}
-    assert container["readinessProbe"]["httpGet"]["path"] == "/readyz"
-    assert container["readinessProbe"]["failureThreshold"] == 1
+    service, budget, *nodes = documents[0]["items"]
+    assert budget["spec"] == {"minAvailable": len(nodes) - 1, "selector": {"matchLabels": service["spec"]["selector"]}}
     manual = example.parents[2] / "docs/operate"
-    commands = "".join((manual / "containers.md").read_text().split("```")[1::2])
-    assert f"/namespaces/{budget['metadata']['namespace']}/pods/{metadata['name']}-$n/eviction" in commands
-    assert not re.search(r"kubectl.* (rollout|delete) ", commands)
     smallest = re.findall(r"(?m)^\| [\d,]+ \| [^|]+ \| \d+ \| (\d+) GB \|", (manual / "deploy.md").read_text())[0]
-    assert container["resources"]["requests"]["memory"] == f"{smallest}Gi"
-    # Lays the Secrets out as the kubelet would.
-    volume = pod["volumes"][0]["projected"]
-    for source in volume["sources"]:
-        files = Path("prod", source["secret"]["name"].replace("verdict", "node"))
-        for item in source["secret"]["items"]:
-            path = Path("projected", item["path"])
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_bytes((files / item["key"]).read_bytes())
-            path.chmod(volume["defaultMode"])
-    for index in range(spec["replicas"]):
-        name = f"{metadata['name']}-{spec['ordinals']['start'] + index}"
-        print(f"{name}.{spec['serviceName']}.{metadata['namespace']}.svc", f"projected/{name}")
+    for job in example.with_suffix("").glob("*.yaml"):
+        assert set(re.findall(r"/verdict:\S+", job.read_text())) <= {tag}, job
+    members = json.loads(Path("prod/cluster.json").read_text())["nodes"]
+    for member, node in zip(members, nodes, strict=True):
+        metadata, spec = node["metadata"], node["spec"]
+        pod = spec["template"]["spec"]
+        (container,) = pod["containers"]
+        assert container["image"].endswith(tag), container["image"]
+        # A mount with a subpath never gets a changed Secret.
+        assert container["volumeMounts"] == [
+            {"name": "files", "mountPath": image["WorkingDir"], "readOnly": True},
+            {"name": "data", "mountPath": data},
+        ]
+        assert {f"{port['containerPort']}/tcp" for port in container["ports"]} == set(image["ExposedPorts"])
+        assert container["resources"]["requests"]["memory"] == f"{smallest}Gi"
+        assert pod["nodeSelector"] == {"topology.kubernetes.io/zone": member["region"]}
+        # Only evictions respect the budget, and the budget counts ready pods.
+        assert spec["updateStrategy"] == {"type": "OnDelete"}
+        assert container["readinessProbe"]["httpGet"]["path"] == "/readyz"
+        assert container["readinessProbe"]["failureThreshold"] == 1
+        assert spec["serviceName"] == service["metadata"]["name"]
+        (volume,) = pod["volumes"]
+        assert volume["secret"]["secretName"] == metadata["name"] == f"verdict-{member['node']}"
+        # Lays the Secret out as the kubelet would.
+        mounted = Path(shutil.copytree(f"prod/node-{member['node']}", metadata["name"]))
+        shutil.copy("prod/cluster.json", mounted)
+        for path in mounted.iterdir():
+            path.chmod(volume["secret"]["defaultMode"])
+        mounted.chmod(0o755)
+        assert 'bootstrap: "manual"' in (mounted / "verdict.json5").read_text()
+        print(f"{metadata['name']}-0.{spec['serviceName']}.{metadata['namespace']}.svc.cluster.local", mounted)

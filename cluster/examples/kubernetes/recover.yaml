@@ -1,0 +1,23 @@
+# Makes a new cluster from a stopped node's data. docs/operate/kubernetes.md replaces NODE, OLD and NEW.
+apiVersion: batch/v1
+kind: Job
+metadata: {name: recover-NODE, namespace: verdict, labels: {app: recover}}
+spec:
+  backoffLimit: 0
+  template:
+    metadata: {labels: {app: recover}}
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: recover
+          image: registry.example/verdict:0.9.0
+          args: [recover, --from, /var/lib/verdict/OLD, --data, /var/lib/verdict/NEW, --cluster-name, "NEW", --yes]
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: data, mountPath: /var/lib/verdict}]
+      volumes: [{name: data, persistentVolumeClaim: {claimName: data-verdict-NODE-0}}]
