@@ -1,0 +1,223 @@
+"""Follows docs/operate/kubernetes.md from the first start to a restore, in real pods.
+
+Usage: operations.py WORK, as process 1 of `isolate`. Tests/kubernetes prepares the directory.
+"""
+
+import json
+import os
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from cluster import substitute, wait_until
+from kube import ZONES, Kubernetes, kubectl, listed, succeeds
+from operator_shell import Operator
+from traffic import Traffic, balancer_addresses
+
+STATUS = "kubectl -n verdict exec service/verdict -- verdict status"
+# The tag under which the same image plays the next release.
+NEXT_RELEASE = "99.0.0"
+DAY_SECONDS = 86_400
+
+
+def pods() -> dict[int, dict]:
+    return {int(pod["metadata"]["labels"]["node"]): pod for pod in listed("pods", "--selector", "app=verdict")}
+
+
+def container_ids() -> dict[int, str]:
+    return {node: pod["status"]["containerStatuses"][0]["containerID"] for node, pod in pods().items()}
+
+
+def served_certificate(pod: dict, ca: Path) -> bytes:
+    tls = ssl.create_default_context(cafile=ca)
+    with socket.create_connection((pod["status"]["podIP"], 8443), timeout=10) as connection:
+        with tls.wrap_socket(connection, server_hostname="verdict.internal") as session:
+            return session.getpeercert(binary_form=True)
+
+
+def may_evict(node: int) -> bool:
+    pod = f"verdict-{node}-0"
+    eviction = Path("eviction.json")
+    eviction.write_text(json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}}))
+    url = f"/api/v1/namespaces/verdict/pods/{pod}/eviction?dryRun=All"
+    return succeeds("create", "--raw", url, "--filename", str(eviction))
+
+
+def install() -> None:
+    operator.run(
+        "openssl req -x509 -newkey rsa:2048 -noenc -subj /CN=verdict.example -keyout key.pem -out chain.pem 2>&1",
+        "cat chain.pem key.pem >verdict.example.pem",
+    )
+    operator.follow("Install")
+    assert operator.follow("Run a command").count("all is well") == 2
+    operator.follow("Put a balancer in front")
+    assert {node: pod["spec"]["nodeName"] for node, pod in pods().items()} == {n: f"worker-{n}" for n in ZONES}
+
+
+def rotate_a_token() -> None:
+    before = container_ids()
+    output = operator.follow("Rotate a token")
+    assert len(re.findall(r"(?m)^ +\d +zone-. +token refused", output)) == 3, output
+    assert "all is well" in operator.run(STATUS)
+    assert container_ids() == before
+
+
+def renew_the_certificates() -> None:
+    before = container_ids()
+    old = (prod / "node-1/node.pem").read_text()
+    operator.follow("Renew the certificates")
+    assert (prod / "node-1/node.pem").read_text() != old
+    for node, pod in pods().items():
+        issued = ssl.PEM_cert_to_DER_cert((prod / f"node-{node}/node.pem").read_text())
+        assert served_certificate(pod, prod / "ca.pem") == issued, f"node {node} serves its old certificate"
+    assert container_ids() == before
+
+
+def restart_with_a_typo() -> None:
+    before = container_ids()
+    path = prod / "node-3/verdict.json5"
+    good = path.read_text()
+    bad = substitute(good, {"allowed_targets": "alowed_targets"})
+    path.write_text(bad)
+    assert "no Secret was changed" in operator.run(operator.block("Change the configuration"), status=1)
+    path.write_text(good)
+
+    # The script refuses the typo, so it has to reach the Secret in another way.
+    kubectl("patch", "secret", "verdict-3", "--patch", json.dumps({"stringData": {"verdict.json5": bad}}))
+    restart = operator.start(operator.block("Restart the pods"))
+    for node in (1, 2, 3):
+        wait_until(f"node {node} is evicted", lambda node=node: f"Evicted node {node}." in operator.log.read_text())
+    wait_until("the script names the cause", lambda: "verdict-3-0 is not ready: Crash" in operator.log.read_text())
+    assert restart.poll() is None, "the restart has ended while node 3 is down"
+    assert not may_evict(1), "the budget allows a second node to stop"
+    assert "alowed_targets" in kubectl("logs", "verdict-3-0")
+
+    output = operator.run(operator.block("Change the configuration"), status=1)
+    assert re.findall(r"node (\d): reloaded", output) == ["1", "2"], output
+    assert restart.wait(180) == 0
+    assert not set(container_ids().values()) & set(before.values())
+
+
+def upgrade() -> None:
+    (archive,) = operator.home.glob("*.oci.tar")
+    shutil.copy(archive, operator.home / re.sub(r"\d+\.\d+\.\d+", NEXT_RELEASE, archive.name))
+    operator.follow("Upgrade", {"X.Y.Z": NEXT_RELEASE})
+    assert {pod["spec"]["containers"][0]["image"] for pod in pods().values()} == {
+        f"registry.example/verdict:{NEXT_RELEASE}"
+    }
+
+
+def replace_a_node() -> None:
+    operator.follow("Add a node")
+    operator.run(operator.block("Remove a node", 1), operator.block("Put a balancer in front", 2))
+    operator.run(*(operator.block("Remove a node", number) for number in (2, 3)), operator.block("Add a node", 3))
+    assert sorted(pods()) == [1, 3, 4]
+    assert "all is well" in operator.run(STATUS)
+    wait_until("a worker can be drained", lambda: may_evict(1))
+
+
+def back_up() -> None:
+    for name, days in (("backup-expired", 8), ("backup-kept", 6)):
+        path = kubernetes.shared_volume / name
+        path.mkdir()
+        shutil.chown(path, kubernetes.shared_volume.stat().st_uid)
+        os.utime(path, (time.time() - days * DAY_SECONDS,) * 2)
+    backed_up.update(traffic.outcomes)
+    output = operator.follow("Back up")
+    (name,) = re.findall(r"/backups/(.*)/BACKUP", output)
+    assert {path.name for path in kubernetes.shared_volume.iterdir()} == {name, "backup-kept"}
+
+
+def replace_a_volume() -> None:
+    kubectl("delete", "pvc", "data-verdict-1-0", "--wait=false")
+    kubectl("delete", "pod", "verdict-1-0")
+    wait_until("node 1 is excluded", lambda: "excluded" in kubectl("exec", "verdict-3-0", "--", "verdict", "status"))
+    operator.run("kubectl -n verdict exec service/verdict -- verdict readmit 1", "./verdict-pods wait")
+
+
+def start_the_new_cluster(names: str) -> None:
+    operator.run(names, *(operator.block("Start the new cluster", number) for number in (1, 2)))
+
+
+def let_clients_in() -> None:
+    operator.run(operator.block("Start the new cluster", 3), operator.block("Put a balancer in front", 2))
+    assert "restored or recovered" in operator.run(STATUS)
+
+
+def recover_from_one_node() -> None:
+    stop = operator.block("Stop the old cluster")
+    operator.run(stop, *(operator.block("Recover from one node", number) for number in (1, 2)))
+    for lost in (1, 4):
+        operator.run(f"n={lost}", operator.block("Remove a node", 3))
+    start_the_new_cluster("old=prod new=second")
+    for lost, new, zone in ((1, 5, "zone-a"), (4, 6, "zone-b")):
+        operator.follow("Add a node", {"n=4 zone=zone-b": f"n={new} zone={zone}"})
+        operator.run(f"sed -i s/verdict-{lost}-0/verdict-{new}-0/ haproxy.cfg")
+    let_clients_in()
+    traffic.check_outcomes(traffic.outcomes)
+
+
+def lose_every_volume() -> None:
+    kubectl("delete", "pvc", "--selector", "app=verdict", "--wait=false")
+    kubectl("delete", "pod", "--selector", "app=verdict")
+
+    def all_wait() -> bool:
+        status = subprocess.run(STATUS.split(), capture_output=True, text=True).stdout
+        return "[not_founded]" in status and "no answer" not in status and "does not respond" not in status
+
+    wait_until("the nodes wait for a bootstrap", all_wait)
+    rejected = next(attempt for attempt, state in traffic.outcomes.items() if state == "rejected")
+    for address in balancer_addresses():
+        assert traffic.open(address, rejected)[0] == 503
+    assert all_wait()
+
+
+def restore() -> None:
+    (backup,) = (path.parent.name for path in kubernetes.shared_volume.glob("*/BACKUP"))
+    names = "old=second new=third"
+    operator.run(
+        operator.block("Stop the old cluster", 1, {"old=prod new=second": names}),
+        operator.block("Restore each node", 1, {"backup-29980937-x7k2p": backup}),
+    )
+    start_the_new_cluster(names)
+    let_clients_in()
+    traffic.check_outcomes(backed_up)
+    traffic.verify(balancer_addresses()[0])
+
+
+def announce(name: str) -> None:
+    print(f"{time.monotonic() - start:4.0f} s  {name.replace('_', ' ')}", flush=True)
+
+
+start = time.monotonic()
+work = Path(sys.argv[1])
+announce("start Kubernetes")
+kubernetes = Kubernetes(work)
+operator = Operator(work)
+prod = operator.home / "prod"
+backed_up: dict[str, str] = {}
+try:
+    announce("install")
+    install()
+    traffic = Traffic(operator.home)
+    planned = rotate_a_token, renew_the_certificates, restart_with_a_typo, upgrade, replace_a_node, back_up
+    for step in (*planned, replace_a_volume):
+        announce(step.__name__)
+        with traffic.flowing():
+            step()
+    traffic.check_outcomes(traffic.outcomes)
+    count = len(traffic.outcomes)
+    for step in (recover_from_one_node, lose_every_volume, restore):
+        announce(step.__name__)
+        step()
+    assert not operator.unused, f"these blocks did not run: {operator.unused}"
+except BaseException:
+    print(*operator.log.read_text().splitlines()[-40:], sep="\n", flush=True)
+    subprocess.run("kubectl -n verdict get pods,pvc,pdb -o wide; kubectl -n verdict events | tail -n 20", shell=True)
+    raise
+print(f"{count} verifications, none failed or lost")
