@@ -12,6 +12,7 @@ spec:
       # A run that hangs must not keep the next one from starting.
       activeDeadlineSeconds: 72000
       template:
+        metadata: {labels: {app: backup}}
         spec:
           restartPolicy: Never
           automountServiceAccountToken: false
@@ -46,7 +47,9 @@ spec:
                 - -ec
                 - |
                   find /backups -maxdepth 1 -name 'backup-*' -mtime +6 -exec rm -r {} +
-                  ls -l /backups/backup-*/BACKUP
+                  cd /backups
+                  echo "Complete backups, the newest last:"
+                  ls -ltr backup-*/BACKUP | sed 's|/BACKUP$||'
               securityContext: *restricted
               volumeMounts: [*backups]
           volumes:

@@ -1,11 +1,10 @@
-# Makes a new cluster from a stopped node's data. docs/operate/kubernetes.md replaces NODE, OLD and NEW.
+# Makes a new cluster from a stopped node's data. verdict-restore replaces NODE, OLD and NEW.
 apiVersion: batch/v1
 kind: Job
-metadata: {name: recover-NODE, namespace: verdict, labels: {app: recover}}
+metadata: {name: recover-NODE, namespace: verdict, labels: {app: recover, cluster: "NEW"}}
 spec:
   backoffLimit: 0
   template:
-    metadata: {labels: {app: recover}}
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false

@@ -1,11 +1,10 @@
-# Restores a backup to one node's volume. docs/operate/kubernetes.md replaces NODE, BACKUP and NEW.
+# Restores a backup to one node's volume. verdict-restore replaces NODE, BACKUP and NEW.
 apiVersion: batch/v1
 kind: Job
-metadata: {name: restore-NODE, namespace: verdict, labels: {app: restore}}
+metadata: {name: restore-NODE, namespace: verdict, labels: {app: restore, cluster: "NEW"}}
 spec:
   backoffLimit: 0
   template:
-    metadata: {labels: {app: restore}}
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false

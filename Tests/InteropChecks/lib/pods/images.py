@@ -9,6 +9,8 @@ import subprocess
 import tarfile
 from pathlib import Path
 
+BUSYBOX_COMMANDS = ("sh", "find", "rm", "ls", "sed")
+
 
 def tar_of(files: dict[str, bytes], links: dict[str, str] | None = None) -> bytes:
     output = io.BytesIO()
@@ -57,5 +59,5 @@ def build_all(directory: Path, pause_tag: str) -> list[Path]:
         write_image(directory / "pause.tar", pause_tag, str(pause), User="65535"),
         # The official image stops in the same way.
         write_image(directory / "haproxy.tar", "registry.example/haproxy:2.8", "haproxy", StopSignal="SIGUSR1"),
-        write_image(directory / "busybox.tar", "registry.example/busybox:1.37", "busybox", ("sh", "find", "rm", "ls")),
+        write_image(directory / "busybox.tar", "registry.example/busybox:1.37", "busybox", BUSYBOX_COMMANDS),
     ]

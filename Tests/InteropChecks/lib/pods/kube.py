@@ -7,6 +7,7 @@ import subprocess
 from pathlib import Path
 
 import images
+
 from cluster import wait_until
 
 HERE = Path(__file__).parent

@@ -14,10 +14,11 @@ import sys
 import time
 from pathlib import Path
 
-from cluster import substitute, wait_until
 from kube import ZONES, Kubernetes, kubectl, listed, succeeds
 from operator_shell import Operator
 from traffic import Traffic, balancer_addresses
+
+from cluster import substitute, wait_until
 
 STATUS = "kubectl -n verdict exec service/verdict -- verdict status"
 # The tag under which the same image plays the next release.
@@ -61,10 +62,14 @@ def install() -> None:
 
 def rotate_a_token() -> None:
     before = container_ids()
-    output = operator.follow("Rotate a token")
+    operator.run(operator.block("Rotate a token", 1))
+    operator.run(operator.block("Back up", 2))
+    output = operator.run(operator.block("Rotate a token", 2))
     assert len(re.findall(r"(?m)^ +\d +zone-. +token refused", output)) == 3, output
     assert "all is well" in operator.run(STATUS)
     assert container_ids() == before
+    kubectl("create", "job", "backup-nightly", "--from", "cronjob/backup")
+    operator.run("./verdict-pods job backup-nightly")
 
 
 def renew_the_certificates() -> None:
@@ -114,9 +119,10 @@ def upgrade() -> None:
 
 def replace_a_node() -> None:
     operator.follow("Add a node")
+    assert listed("pdb", "--field-selector", "metadata.name=verdict")[0]["spec"]["minAvailable"] == 3
     operator.run(operator.block("Remove a node", 1), operator.block("Put a balancer in front", 2))
-    operator.run(*(operator.block("Remove a node", number) for number in (2, 3)), operator.block("Add a node", 3))
-    assert sorted(pods()) == [1, 3, 4]
+    operator.run(operator.block("Remove a node", 2))
+    wait_until("the removed node's pod is gone", lambda: sorted(pods()) == [1, 3, 4])
     assert "all is well" in operator.run(STATUS)
     wait_until("a worker can be drained", lambda: may_evict(1))
 
@@ -127,39 +133,36 @@ def back_up() -> None:
         path.mkdir()
         shutil.chown(path, kubernetes.shared_volume.stat().st_uid)
         os.utime(path, (time.time() - days * DAY_SECONDS,) * 2)
-    backed_up.update(traffic.outcomes)
-    output = operator.follow("Back up")
-    (name,) = re.findall(r"/backups/(.*)/BACKUP", output)
-    assert {path.name for path in kubernetes.shared_volume.iterdir()} == {name, "backup-kept"}
+    operator.follow("Back up")
+    assert len(list(kubernetes.shared_volume.glob("*/BACKUP"))) == 1
+    assert (kubernetes.shared_volume / "backup-kept").exists()
+    assert not (kubernetes.shared_volume / "backup-expired").exists()
 
 
 def replace_a_volume() -> None:
-    kubectl("delete", "pvc", "data-verdict-1-0", "--wait=false")
-    kubectl("delete", "pod", "verdict-1-0")
-    wait_until("node 1 is excluded", lambda: "excluded" in kubectl("exec", "verdict-3-0", "--", "verdict", "status"))
-    operator.run("kubectl -n verdict exec service/verdict -- verdict readmit 1", "./verdict-pods wait")
+    def volume() -> str:
+        return kubectl("get", "pvc", "data-verdict-1-0", "--output", "jsonpath={.spec.volumeName}")
 
-
-def start_the_new_cluster(names: str) -> None:
-    operator.run(names, *(operator.block("Start the new cluster", number) for number in (1, 2)))
+    before = volume()
+    operator.follow("Replace a node")
+    assert volume() != before
 
 
 def let_clients_in() -> None:
-    operator.run(operator.block("Start the new cluster", 3), operator.block("Put a balancer in front", 2))
+    operator.run(operator.block("Let clients in"), operator.block("Put a balancer in front", 2))
     assert "restored or recovered" in operator.run(STATUS)
 
 
 def recover_from_one_node() -> None:
-    stop = operator.block("Stop the old cluster")
-    operator.run(stop, *(operator.block("Recover from one node", number) for number in (1, 2)))
-    for lost in (1, 4):
-        operator.run(f"n={lost}", operator.block("Remove a node", 3))
-    start_the_new_cluster("old=prod new=second")
-    for lost, new, zone in ((1, 5, "zone-a"), (4, 6, "zone-b")):
-        operator.follow("Add a node", {"n=4 zone=zone-b": f"n={new} zone={zone}"})
-        operator.run(f"sed -i s/verdict-{lost}-0/verdict-{new}-0/ haproxy.cfg")
+    assert "nodes still run" in operator.run(operator.block("Recover from one node", 1), status=1)
+    operator.follow("Stop the old cluster")
+    assert "nothing was started" in operator.run(operator.block("Recover from one node", 2), status=1)
+    operator.follow("Recover from one node")
+    operator.run("sed -i 's/verdict-1-0/verdict-5-0/; s/verdict-4-0/verdict-6-0/' haproxy.cfg")
     let_clients_in()
     traffic.check_outcomes(traffic.outcomes)
+    backed_up.update(traffic.outcomes)
+    operator.run(operator.block("Back up", 2))
 
 
 def lose_every_volume() -> None:
@@ -178,13 +181,14 @@ def lose_every_volume() -> None:
 
 
 def restore() -> None:
-    (backup,) = (path.parent.name for path in kubernetes.shared_volume.glob("*/BACKUP"))
-    names = "old=second new=third"
-    operator.run(
-        operator.block("Stop the old cluster", 1, {"old=prod new=second": names}),
-        operator.block("Restore each node", 1, {"backup-29980937-x7k2p": backup}),
-    )
-    start_the_new_cluster(names)
+    operator.follow("Stop the old cluster")
+    listing = operator.run(operator.block("Restore a backup", 1))
+    backup = max(re.findall(r"(?m) (backup-\d+-\w+)$", listing))
+    example = "backup-29980937-x7k2p"
+    missing = operator.block("Restore a backup", 2, {"second": "missing"})
+    assert "the Job restore-3 has failed" in operator.run(missing, status=1)
+    assert not pods()
+    operator.run(operator.block("Restore a backup", 2, {example: backup, "second": "third"}))
     let_clients_in()
     traffic.check_outcomes(backed_up)
     traffic.verify(balancer_addresses()[0])
@@ -205,7 +209,7 @@ try:
     announce("install")
     install()
     traffic = Traffic(operator.home)
-    planned = rotate_a_token, renew_the_certificates, restart_with_a_typo, upgrade, replace_a_node, back_up
+    planned = back_up, rotate_a_token, renew_the_certificates, restart_with_a_typo, upgrade, replace_a_node
     for step in (*planned, replace_a_volume):
         announce(step.__name__)
         with traffic.flowing():

@@ -16,7 +16,7 @@ class Operator:
     """Has the unpacked package, and a working directory. It cannot resolve the pods' names."""
 
     def __init__(self, work: Path) -> None:
-        self.home = work / "home"
+        self.home = work / "operator"
         self.manual = work / "package/usr/share/doc/verdict"
         self.log = work / "operator.log"
         self.blocks = blocks_of((self.manual / "docs/operate/kubernetes.md").read_text())
