@@ -24,7 +24,7 @@ import xml.etree.ElementTree as ElementTree
 from collections import Counter
 
 from balancer import TARGET, certify, start_haproxy, start_nginx
-from trial_checker import RIGHT, checker
+from kit.checker import RIGHT, checker
 
 from cluster import NODES, local_cluster, substitute, wait_until
 

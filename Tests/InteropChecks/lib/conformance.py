@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from described_api import DESCRIPTION, TOKEN, described_cluster
-from trial_carrier import PLACED
+from kit.carrier import PLACED
 
 ATTEMPTS = {
     "code": {"flow": "login", "subject": "ann", "challenge": {"digits": "0"}},

@@ -11,8 +11,8 @@ import subprocess
 import urllib.parse
 
 from browser import chromium
-from trial_carrier import DECLINED, FAILS_OVER, PLACED, UNKNOWN, carriers
-from trial_checker import FAILS, RIGHT, WRONG, checker
+from kit.carrier import DECLINED, FAILS_OVER, PLACED, UNKNOWN, carriers
+from kit.checker import FAILS, RIGHT, WRONG, checker
 
 from cluster import NODES, local_cluster, new_webhook_secret, substitute, wait_until
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from trial_carrier import carriers
+from kit.carrier import carriers
 
 from cluster import NODES, Cluster, local_cluster, new_webhook_secret, substitute, wait_until
 

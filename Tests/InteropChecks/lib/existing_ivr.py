@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from trial_checker import WRONG, checker
+from kit.checker import WRONG, checker
 
 from cluster import NODES, Cluster, free_base_port, local_cluster, substitute, wait_until
 

@@ -13,7 +13,7 @@ import attrs
 import jsonschema_rs
 import openapi_python_client
 from described_api import DESCRIPTION, FAILING_PIN, FILE, PIN, RECEIVED, TOKEN, described_cluster
-from trial_carrier import DECLINED, PLACED
+from kit.carrier import DECLINED, PLACED
 
 from cluster import Cluster, wait_until
 

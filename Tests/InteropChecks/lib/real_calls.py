@@ -16,7 +16,7 @@ from types import SimpleNamespace
 from urllib.parse import parse_qs
 
 import hearing
-import trial_checker
+from kit import checker as trial_checker
 from pbx import APPROVED, GREETING, INSTRUCTIONS, PBX, PROMPT, contact, local_pbx
 from softphone import Softphone
 

@@ -19,8 +19,8 @@ from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 import yaml
-from trial_carrier import BLOCKED, PLACED, carriers
-from trial_checker import FAILS, RIGHT, WRONG, checker
+from kit.carrier import BLOCKED, PLACED, carriers
+from kit.checker import FAILS, RIGHT, WRONG, checker
 
 from cluster import NODES, Cluster, temporary, wait_until
 

@@ -18,11 +18,11 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 
 import receiver
-import trial_checker
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+from kit import checker as trial_checker
 
 from cluster import NODES, Cluster, local_cluster, new_webhook_secret, substitute, wait_until
 

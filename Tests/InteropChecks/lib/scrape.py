@@ -9,8 +9,8 @@ import urllib.parse
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-from trial_carrier import PLACED, carriers
-from trial_checker import checker
+from kit.carrier import PLACED, carriers
+from kit.checker import checker
 
 from cluster import NODES, Cluster, local_cluster, new_webhook_secret, substitute, wait_until
 

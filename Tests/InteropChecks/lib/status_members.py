@@ -10,7 +10,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from trial_carrier import BLOCKED, DECLINED, carriers
+from kit.carrier import BLOCKED, DECLINED, carriers
 
 from cluster import NODES, Cluster, local_cluster, new_webhook_secret, wait_until
 
