@@ -4,8 +4,6 @@
 Usage: VERDICT_BINARY=.build/release/verdict python3 Tests/latency.py
 """
 
-import base64
-import hmac
 import http.client
 import json
 import queue
@@ -13,13 +11,14 @@ import signal
 import socket
 import statistics
 import sys
-import threading
 import time
 from collections.abc import Iterable
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parent / "InteropChecks/lib"))
+from kit.server import Handler, Server  # noqa: E402
+from kit.signer import twilio_headers  # noqa: E402
+
 from cluster import NODES, Cluster, local_cluster, new_webhook_secret  # noqa: E402
 
 SAMPLES = 300
@@ -29,19 +28,15 @@ TARGET = "https://bank.example/ivr/ok"
 arrivals: queue.Queue[float] = queue.Queue()
 
 
-class Service(BaseHTTPRequestHandler):
+class Service(Handler):
     """A carrier and a checker that answer at once."""
 
     protocol_version = "HTTP/1.1"
 
     def do_POST(self) -> None:
-        self.rfile.read(int(self.headers["Content-Length"]))
+        self.body()
         arrivals.put(time.perf_counter())
-        body = b'{"sid":"CA1","right":true}'
-        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
-
-    def log_message(self, *_: object) -> None:
-        pass
+        self.respond(200, b'{"sid":"CA1","right":true}')
 
 
 class Client:
@@ -50,7 +45,7 @@ class Client:
     def __init__(self, cluster: Cluster) -> None:
         self.nodes = [http.client.HTTPSConnection("127.0.0.1", cluster.port + n, context=cluster.tls) for n in NODES]
         self.headers = {"Authorization": f"Bearer {cluster.file['tokens']['ingest']}"}
-        self.secret = cluster.file["providers"]["twilio"]["secret"].encode()
+        self.secret = cluster.file["providers"]["twilio"]["secret"]
         self.count = 0
 
     def post(self, path: str, body: object) -> float:
@@ -106,8 +101,7 @@ class Client:
         """Sends a request of a Twilio call, without reading the response."""
         fields = f"AccountSid=AC{0:032}&CallSid=CA{self.count:032}&CallStatus=in-progress"
         path = f"/v1/callbacks/twilio/va_{self.count}?{query}{fields}"
-        signature = hmac.digest(self.secret, f"https://{node.host}:{node.port}{path}".encode(), "sha1")
-        node.request("GET", path, headers={"X-Twilio-Signature": base64.b64encode(signature)})
+        node.request("GET", path, headers=twilio_headers(self.secret, f"https://{node.host}:{node.port}{path}"))
 
 
 def fail_over(cluster: Cluster, trial: int) -> float:
@@ -140,17 +134,16 @@ def measure_decisions() -> None:
 
 
 def measure_outbound_requests() -> None:
-    service = ThreadingHTTPServer(("127.0.0.1", 0), Service)
-    threading.Thread(target=service.serve_forever, daemon=True).start()
+    service = Server(Service)
     with local_cluster() as cluster, socket.create_server(("127.0.0.1", 0), backlog=4096) as hanging:
         slow = (
             '{name: "slow", provider: "twilio", from: "+12025550100", prefixes: ["+1900"], calls_per_second: 1000, '
             f'api: "http://127.0.0.1:{hanging.getsockname()[1]}"}},'
         )
-        checker = f'checkers: {{quick: {{url: "http://127.0.0.1:{service.server_port}/"}}}},'
+        checker = f'checkers: {{quick: {{url: "{service.origin}/"}}}},'
         cluster.configure(
             {
-                f'"http://127.0.0.1:{cluster.port}"': f'"http://127.0.0.1:{service.server_port}"',
+                f'"http://127.0.0.1:{cluster.port}"': f'"{service.origin}"',
                 "flows: {": checker + 'flows: {checked: {kind: "code", checker: "quick"},',
                 "carriers: [": f"carriers: [{slow}",
                 "allowed_prefixes: [": 'allowed_prefixes: ["+1900", ',

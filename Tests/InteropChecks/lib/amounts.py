@@ -1,7 +1,5 @@
 """An amount in any locale's notation is spoken with its value and its currency, or refused."""
 
-import base64
-import hmac
 import itertools
 import json
 import random
@@ -13,6 +11,7 @@ from urllib.parse import urlencode
 from xml.etree import ElementTree
 
 from babel.numbers import format_currency, get_currency_precision
+from kit.signer import twilio_headers
 
 from cluster import NODES, local_cluster, wait_until
 
@@ -65,10 +64,8 @@ class Payments:
 
     def answer(self, attempt):
         path, form = f"/v1/callbacks/twilio/{attempt}", {"CallSid": attempt, "CallStatus": "in-progress"}
-        signed = f"https://127.0.0.1:{self.cluster.port + 1}{path}" + "".join(itertools.chain(*form.items()))
-        signature = hmac.digest(self.cluster.file["providers"]["twilio"]["secret"].encode(), signed.encode(), "sha1")
-        headers = {"Content-Type": "application/x-www-form-urlencoded"}
-        headers["X-Twilio-Signature"] = base64.b64encode(signature)
+        url = f"https://127.0.0.1:{self.cluster.port + 1}{path}"
+        headers = twilio_headers(self.cluster.file["providers"]["twilio"]["secret"], url, form)
         self.connection.request("POST", path, urlencode(form), headers)
         document = self.connection.getresponse().read()
         return b"<Gather" in document and ElementTree.fromstring(document).findtext("Say")

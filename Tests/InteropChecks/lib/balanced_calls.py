@@ -3,13 +3,9 @@
 Usage: balanced_calls.py haproxy|nginx|cloud
 """
 
-import base64
 import contextlib
-import hmac
 import http.client
-import http.server
 import itertools
-import json
 import select
 import signal
 import socket
@@ -24,7 +20,9 @@ import xml.etree.ElementTree as ElementTree
 from collections import Counter
 
 from balancer import TARGET, certify, start_haproxy, start_nginx
+from kit.carrier import Carrier, place
 from kit.checker import RIGHT, checker
+from kit.signer import twilio_headers
 
 from cluster import NODES, local_cluster, substitute, wait_until
 
@@ -53,42 +51,21 @@ class Relay(socketserver.ThreadingTCPServer):
                 other[source].sendall(data)
 
 
-class Carrier(http.server.BaseHTTPRequestHandler):
-    def log_message(self, *_):
-        pass
-
-    def do_POST(self):
-        dial = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
-        dial["sid"] = "CA" + dial["To"][1:].zfill(32)
-        self.server.ring(dial)
-        reply = json.dumps({"sid": dial["sid"]}).encode()
-        self.send_response(201)
-        self.send_header("Content-Length", str(len(reply)))
-        self.end_headers()
-        self.wfile.write(reply)
-
-
-class Platform(http.server.ThreadingHTTPServer):
+class Platform(Carrier):
     """Twilio with its defaults: a failed request goes once to the fallback URL."""
 
     def __init__(self, cluster, tls, in_turn):
-        super().__init__(("127.0.0.1", 0), Carrier)
-        self.cluster, self.tls, self.numbers = cluster, tls, itertools.count()
+        super().__init__(self.ring)
+        self.cluster, self.balancer_tls, self.serials = cluster, tls, itertools.count()
         # Other traffic between a request and its fallback could give a dead node both turns.
         self.turn = threading.Lock() if in_turn else contextlib.nullcontext()
-        self.rings, self.passed, self.failures, self.fallbacks = Counter(), [], [], 0
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        self.passed, self.failures, self.fallbacks = [], [], 0
 
     def post(self, url, fields):
         url = url.partition("#")[0]
         assert url.startswith(f"https://127.0.0.1:{self.cluster.port}/"), f"{url} is not the balancer"
-        signed = url + "".join(name + fields[name] for name in sorted(fields))
-        secret = self.cluster.file["providers"]["twilio"]["secret"]
-        headers = {
-            "Content-Type": "application/x-www-form-urlencoded",
-            "X-Twilio-Signature": base64.b64encode(hmac.digest(secret.encode(), signed.encode(), "sha1")),
-        }
-        connection = http.client.HTTPSConnection("127.0.0.1", self.cluster.port, timeout=15, context=self.tls)
+        headers = twilio_headers(self.cluster.file["providers"]["twilio"]["secret"], url, fields)
+        connection = http.client.HTTPSConnection("127.0.0.1", self.cluster.port, timeout=15, context=self.balancer_tls)
         with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
             connection.request("POST", "/" + url.split("/", 3)[3], urllib.parse.urlencode(fields), headers)
             response = connection.getresponse()
@@ -98,13 +75,13 @@ class Platform(http.server.ThreadingHTTPServer):
 
     def converse(self, dial):
         """Returns the node that sent the call to its target."""
-        url, keys = dial["Url"], {}
+        url, keys = dial.form["Url"], {}
         for _ in range(30):
-            fields = {"AccountSid": "AC" + "0" * 32, "CallSid": dial["sid"], "CallStatus": "in-progress"} | keys
+            fields = {"AccountSid": "AC" + "0" * 32, "CallSid": dial.call, "CallStatus": "in-progress"} | keys
             with self.turn:
                 if not (answer := self.post(url, fields)):
                     self.fallbacks += 1
-                    answer = self.post(dial["FallbackUrl"], fields | {"ErrorCode": "11200", "ErrorUrl": url})
+                    answer = self.post(dial.form["FallbackUrl"], fields | {"ErrorCode": "11200", "ErrorUrl": url})
             assert answer, f"{url} failed, and so did the fallback URL"
             document, node = answer
             gather = document.find("Gather")
@@ -124,11 +101,11 @@ class Platform(http.server.ThreadingHTTPServer):
             except (AssertionError, KeyError) as error:
                 self.failures.append(error)
 
-        self.rings[dial["To"]] += 1
         threading.Thread(target=play, daemon=True).start()
+        return place(dial)
 
     def dial(self):
-        number = next(self.numbers)
+        number = next(self.serials)
         body = {"flow": "standing"} if number % 2 else {"flow": "login", "challenge": {"digits": RIGHT}}
         body |= {"subject": f"s{number}", "targets": {"verified": TARGET}, "dial": {"to": f"+1500555{number:04}"}}
         for node in (2, 3):
@@ -158,9 +135,9 @@ class Platform(http.server.ThreadingHTTPServer):
         finally:
             done.set()
             dialler.join()
-        wait_until("all calls have ended", lambda: self.failures or len(self.passed) == self.rings.total())
+        wait_until("all calls have ended", lambda: self.failures or len(self.passed) == len(self.dials))
         assert not self.failures, f"{what}: {self.failures[:5]}"
-        assert max(self.rings.values()) == 1
+        assert max(Counter(self.numbers()).values()) == 1
         print(f"{what}: passed by node {dict(Counter(self.passed[before:]))}, {self.fallbacks} fallbacks", flush=True)
 
 
@@ -183,7 +160,7 @@ def check(balancer, cluster, checker_port):
     platform, public = Platform(cluster, tls, in_turn=is_cloud), f'public: "https://127.0.0.1:{cluster.port}"'
     cluster.configure(
         {
-            f"http://127.0.0.1:{cluster.port}": f"http://127.0.0.1:{platform.server_port}",
+            f"http://127.0.0.1:{cluster.port}": platform.origin,
             "\n  public:": f"\n  timers: {{drain_ms: {12000 if is_cloud else 3000}}}, {public}, //",
             "{ node:": f"{{ {public}, node:",
         }

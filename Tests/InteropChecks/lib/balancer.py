@@ -3,10 +3,8 @@
 Usage: balancer.py haproxy|nginx
 """
 
-import base64
 import contextlib
 import grp
-import hmac
 import http.client
 import json
 import os
@@ -22,6 +20,8 @@ from collections import Counter
 from collections.abc import Iterator
 from concurrent import futures
 from pathlib import Path
+
+from kit.signer import twilio_headers
 
 from cluster import NODES, Cluster, local_cluster, substitute, wait_until
 
@@ -123,8 +123,7 @@ class Client:
         fields = {"step": 1, "AccountSid": "AC" + "0" * 32, "CallSid": call, "CallStatus": "in-progress"}
         query = urllib.parse.urlencode(fields | {"Digits": CODE, "From": "+15550100"})
         path = f"/v1/callbacks/twilio/{attempt}?{query}"
-        signature = base64.b64encode(hmac.digest(self.secret.encode(), (self.origin + path).encode(), "sha1"))
-        status, text = self.send("GET", path, {"X-Twilio-Signature": signature.decode()})
+        status, text = self.send("GET", path, twilio_headers(self.secret, self.origin + path))
         assert status == 200 and TARGET in text, f"{path}: {status} {text}"
 
     def verify(self, attempt: str) -> None:

@@ -10,11 +10,8 @@ import json
 import os
 import queue
 import re
-import ssl
 import sys
-import threading
 from dataclasses import dataclass
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 from urllib.parse import parse_qs
 
@@ -27,6 +24,7 @@ import vonage_http_client
 import vonage_voice
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
+from kit.server import Handler, Server, server_tls
 from platforms import CODE, TARGET, Attempt, Call, has_level_five
 from telnyx._utils import maybe_transform
 from telnyx.types.texml.accounts.call_calls_params import BodyWithURL
@@ -86,11 +84,11 @@ class Dial:
         return {field: self.extension.replace(",", pause)} if self.extension else {}
 
 
-class Handler(BaseHTTPRequestHandler):
+class Recorder(Handler):
     received: queue.Queue[Received] = queue.Queue()
 
     def do_POST(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        body = self.body().decode()
         media_type, call = self.headers.get_content_type(), f"c-{os.urandom(8).hex()}"
         fields = json.loads(body) if media_type == "application/json" else parse_qs(body, strict_parsing=True)
         if self.path == "/api/v1/oauth2/token":
@@ -103,14 +101,6 @@ class Handler(BaseHTTPRequestHandler):
         reply |= dict.fromkeys(("conversation_uuid", "request_uuid", "applicationId", "accountId", "to", "from"), "x")
         reply |= dict.fromkeys(("callUrl", "answerUrl"), "x") | {"answerMethod": "POST", "disconnectMethod": "POST"}
         return self.respond(201, reply)
-
-    def respond(self, status: int, reply: object) -> None:
-        text = json.dumps(reply).encode()
-        self.send_response(status)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(text)))
-        self.end_headers()
-        self.wfile.write(text)
 
 
 def twilio_call(api: str, dial: Dial, user: str = USER, pause: str = "W", **more: object) -> None:
@@ -238,10 +228,10 @@ def check(cluster: Cluster, api: str, platform: Platform, to: str, flow: str, ex
     callee = {"to": to} | ({"extension": extension} if extension else {})
     attempt = Attempt(cluster, platform, flow, challenge={"digits": CODE}, targets={"verified": TARGET}, dial=callee)
     detects = flow == "detecting" and not extension
-    ours = Handler.received.get(timeout=30)
+    ours = Recorder.received.get(timeout=30)
     dial = read_dial(ours, to, attempt, detects, extension)
     SDKS[platform.name](api, dial)
-    compare(platform.name, ours, Handler.received.get(timeout=30))
+    compare(platform.name, ours, Recorder.received.get(timeout=30))
 
     def status() -> dict[str, Any]:
         return attempt.api("GET", "", role="read")["dials"][0]
@@ -303,13 +293,10 @@ def main() -> None:
     sys.addaudithook(stay_local)
     for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
         del os.environ[name]
-    with local_cluster() as cluster, ThreadingHTTPServer(("127.0.0.1", cluster.port), Handler) as server:
+    with local_cluster() as cluster:
         os.environ["SSL_CERT_FILE"] = os.environ["REQUESTS_CA_BUNDLE"] = str(cluster.ca)
-        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.load_cert_chain(cluster.directory / "node-1.pem", cluster.directory / "node-1.key")
-        server.socket = tls.wrap_socket(server.socket, server_side=True)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        api = f"https://127.0.0.1:{cluster.port}"
+        tls = server_tls(cluster.directory / "node-1.pem", cluster.directory / "node-1.key")
+        api = Server(Recorder, cluster.port, tls=tls).origin
         numbers = configure(cluster, api)
         cluster.start(*NODES)
         wait_until("feature level 5 is active", lambda: has_level_five(cluster))
@@ -318,8 +305,7 @@ def main() -> None:
                 for flow, extension in ("plain", ""), ("detecting", ""), ("detecting", EXTENSION):
                     check(cluster, api, kind(cluster.file["providers"][kind.name]), numbers[kind.name], flow, extension)
         check_machine(cluster)
-        assert Handler.received.empty(), "a request was repeated"
-        server.shutdown()
+        assert Recorder.received.empty(), "a request was repeated"
         print("All carriers have passed; SignalWire has no usable SDK, and jambonz's does not check the body.")
 
 

@@ -1,8 +1,6 @@
 """A local cluster under callgrind, for the workloads of `Tests/cost`."""
 
-import base64
 import contextlib
-import hmac
 import json
 import os
 import signal
@@ -13,6 +11,8 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import urlencode
+
+from kit.signer import twilio_headers
 
 from cluster import free_base_port, wait_until
 
@@ -44,7 +44,7 @@ class CountedCluster:
         subprocess.run([self.binary, *init], check=True, capture_output=True)
         file = json.loads((self.files / "cluster.json").read_text())
         self.token = file["tokens"]["ingest"]
-        self.secret = file["providers"]["twilio"]["secret"].encode()
+        self.secret = file["providers"]["twilio"]["secret"]
 
     def start(self) -> None:
         options = ["--instr-atstart=no", "--compress-strings=no", "--compress-pos=no", "--demangle=no"]
@@ -81,9 +81,7 @@ class CountedCluster:
         return self.request(node, f"PUT /v1/attempts/{attempt}", headers, json.dumps(body, separators=(",", ":")))
 
     def twilio_request(self, node: int, target: str, form: dict[str, str]) -> bytes:
-        signed = f"http://127.0.0.1:{self.port + node}{target}" + "".join(name + form[name] for name in sorted(form))
-        signature = base64.b64encode(hmac.digest(self.secret, signed.encode(), "sha1")).decode()
-        headers = {"Content-Type": "application/x-www-form-urlencoded", "X-Twilio-Signature": signature}
+        headers = twilio_headers(self.secret, f"http://127.0.0.1:{self.port + node}{target}", form)
         return self.request(node, f"POST {target}", headers, urlencode(sorted(form.items())))
 
     @contextlib.contextmanager

@@ -3,16 +3,15 @@
 import contextlib
 import json
 import secrets
-import threading
 from collections.abc import Iterator
 from dataclasses import dataclass
 from email.message import Message
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
 import yaml
 from kit.carrier import carriers
+from kit.server import Handler, Server
 
 from cluster import NODES, Cluster, local_cluster, new_webhook_secret, substitute, wait_until
 
@@ -32,21 +31,14 @@ class Received:
 RECEIVED: dict[str, list[Received]] = {"outcome": [], "alert": [], "check": []}
 
 
-class Handler(BaseHTTPRequestHandler):
+class Services(Handler):
     """Both webhook endpoints and the checker."""
 
     def do_POST(self) -> None:
-        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        request = json.loads(self.body())
         RECEIVED[self.path[1:]].append(Received(self.headers, request))
         digits = request["data"].get("digits")
-        body = json.dumps({"right": digits == PIN}).encode()
-        self.send_response(500 if digits == FAILING_PIN else 200)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_: object) -> None:
-        pass
+        self.respond(500 if digits == FAILING_PIN else 200, {"right": digits == PIN})
 
 
 def configure(cluster: Cluster, origin: str) -> None:
@@ -77,12 +69,8 @@ def is_prepared(cluster: Cluster) -> bool:
 
 @contextlib.contextmanager
 def described_cluster() -> Iterator[Cluster]:
-    with local_cluster() as cluster, carriers(cluster), ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            configure(cluster, f"http://127.0.0.1:{server.server_port}")
-            cluster.start(*NODES)
-            wait_until("the webhooks and the evidence keys are registered", lambda: is_prepared(cluster))
-            yield cluster
-        finally:
-            server.shutdown()
+    with local_cluster() as cluster, carriers(cluster), Server(Services) as server:
+        configure(cluster, server.origin)
+        cluster.start(*NODES)
+        wait_until("the webhooks and the evidence keys are registered", lambda: is_prepared(cluster))
+        yield cluster

@@ -2,29 +2,29 @@
 
 import contextlib
 import json
-import threading
 from collections.abc import Callable, Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+
+from kit.server import Handler, Server
 
 from cluster import Cluster
 
 Edit = Callable[[dict], object]
 
 
-class Relay(ThreadingHTTPServer):
+class Relay(Server):
     def __init__(self, cluster: Cluster, node: int, edits: dict[str, Edit]) -> None:
-        super().__init__(("127.0.0.1", 0), Handler)
+        super().__init__(RelayHandler)
         self.cluster = cluster
         self.node = node
         self.edits = edits
 
 
-class Handler(BaseHTTPRequestHandler):
+class RelayHandler(Handler):
     server: Relay
 
-    def relay(self) -> None:
-        request = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+    def do_GET(self) -> None:
+        request = self.body()
         with contextlib.closing(self.server.cluster.connection(self.server.node)) as connection:
             connection.request(self.command, self.path, request or None, dict(self.headers))
             response = connection.getresponse()
@@ -33,20 +33,9 @@ class Handler(BaseHTTPRequestHandler):
             value = json.loads(body)
             edit(value)
             body = json.dumps(value).encode()
-        self.send_response(response.status)
-        self.send_header("Content-Length", str(len(body)))
-        self.send_header("Connection", "close")
-        self.end_headers()
-        self.wfile.write(body)
+        self.respond(response.status, body, Connection="close")
 
-    def do_GET(self) -> None:
-        self.relay()
-
-    def do_POST(self) -> None:
-        self.relay()
-
-    def log_message(self, *_: object) -> None:
-        pass
+    do_POST = do_GET
 
 
 @contextlib.contextmanager
@@ -55,10 +44,7 @@ def edited_view(cluster: Cluster, edits: dict[str, Edit]) -> Iterator[Path]:
     file = json.loads((cluster.directory / "cluster.json").read_text())
     with contextlib.ExitStack() as stack:
         for node in file["nodes"]:
-            relay = stack.enter_context(Relay(cluster, node["node"], edits))
-            threading.Thread(target=relay.serve_forever, args=(0.05,), daemon=True).start()
-            stack.callback(relay.shutdown)
-            node["http"] = f"http://127.0.0.1:{relay.server_port}"
+            node["http"] = stack.enter_context(Relay(cluster, node["node"], edits)).origin
         path = cluster.directory / "the relays' cluster.json"
         path.write_text(json.dumps(file))
         yield path

@@ -1,6 +1,5 @@
 """The journeys of docs/start/backend.md and docs/connect/identity-providers.md, with a reader's programs."""
 
-import base64
 import contextlib
 import hmac
 import http.client
@@ -21,6 +20,7 @@ from urllib.parse import urlencode
 
 import jwt
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from kit.signer import twilio_headers
 
 from cluster import free_base_port, wait_until
 
@@ -97,10 +97,7 @@ class Trial:
         return status, json.loads(text)
 
     def twilio(self, target: str, **form: str) -> tuple[int, str]:
-        signed = self.environment["BACKEND_URL"] + target + "".join(name + form[name] for name in sorted(form))
-        signature = hmac.digest(self.environment["TWILIO_AUTH_TOKEN"].encode(), signed.encode(), "sha1")
-        headers = {"X-Twilio-Signature": base64.b64encode(signature).decode()}
-        headers["Content-Type"] = "application/x-www-form-urlencoded"
+        headers = twilio_headers(self.environment["TWILIO_AUTH_TOKEN"], self.environment["BACKEND_URL"] + target, form)
         return send(self.backend, "POST", target, urlencode(form), headers)
 
     def rows(self, query: str) -> list[Any]:

@@ -6,12 +6,12 @@ import os
 import subprocess
 import sys
 import tempfile
-import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 from unittest import TestCase, mock
 from urllib.parse import parse_qs, urlsplit
+
+from kit.server import Handler, Server
 
 from cluster import wait_until
 
@@ -23,9 +23,9 @@ documents: dict[str, object] = {}
 faults: dict[str, list[tuple[int, bytes]]] = {}
 
 
-class Node(BaseHTTPRequestHandler):
+class Node(Handler):
     def do_GET(self) -> None:
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.body()
         url = urlsplit(self.path)
         document = {"challenge": {"digits": "482913"}} if self.command == "PUT" else documents.get(url.path, {})
         if url.path in streams:
@@ -33,14 +33,9 @@ class Node(BaseHTTPRequestHandler):
             items = [item | {"sequence": number} for number, item in enumerate(streams[url.path])]
             document = {"origin": "o", "items": items[int(parse_qs(url.query).get("after", ["-1"])[0]) + 1 :]}
         status, body = faults[url.path].pop(0) if faults.get(url.path) else (200, json.dumps(document).encode())
-        self.send_response(status)
-        self.end_headers()
-        self.wfile.write(body)
+        self.respond(status, body)
 
     do_PUT = do_POST = do_GET
-
-    def log_message(self, *_: object) -> None:
-        pass
 
 
 def rows(query: str) -> list[tuple[Any, ...]]:
@@ -166,9 +161,7 @@ def removed_key() -> None:
 
 
 with tempfile.TemporaryDirectory(prefix="verdict-interop-", ignore_cleanup_errors=True) as directory:
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Node)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    origin = f"http://127.0.0.1:{server.server_port}"
+    origin = Server(Node).origin
     os.environ.update(VERDICT_NODES=origin, BACKEND_URL=origin, BACKEND_DATABASE=f"{directory}/db", no_proxy="*")
     settings = "VERDICT_CLUSTER VERDICT_OPEN_TOKEN VERDICT_READ_TOKEN TWILIO_AUTH_TOKEN BACKEND_TOKEN"
     os.environ.update(dict.fromkeys(settings.split(), "trial"), OKTA_HOOK_SECRET="hook", ATTEMPT_ID_KEY="key")

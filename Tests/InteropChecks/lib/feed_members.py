@@ -6,12 +6,11 @@ import os
 import subprocess
 import sys
 import tempfile
-import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from urllib.parse import urlsplit
 
 import yaml
+from kit.server import Handler, Server
 
 SCHEMAS = yaml.safe_load(Path(sys.argv[1]).read_text())["components"]["schemas"]
 # Values differ, so that swapped members show too.
@@ -46,19 +45,12 @@ def example(schema):
 PAGES = {"feed": example(SCHEMAS["FeedPage"]), "alerts": example(SCHEMAS["AlertPage"])}
 
 
-class Node(BaseHTTPRequestHandler):
+class Node(Handler):
     def do_GET(self):
-        body = json.dumps(PAGES[urlsplit(self.path).path.removeprefix("/v1/")]).encode()
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
+        self.respond(200, PAGES[urlsplit(self.path).path.removeprefix("/v1/")])
 
 
-server = HTTPServer(("127.0.0.1", 0), Node)
-threading.Thread(target=server.serve_forever, daemon=True).start()
-address = f"127.0.0.1:{server.server_port}"
+address = f"127.0.0.1:{Server(Node).port}"
 url = f"http://{address}"
 node = {"node": 1, "region": "local", "http": url, "public": url, "peer": address, "data": "data"}
 faults = []

@@ -5,19 +5,18 @@ Usage: go_live.py edit PAGE DIRECTORY
 """
 
 import base64
-import hmac
 import json
 import re
-import ssl
 import sys
 import threading
 import urllib.parse
 import urllib.request
-import uuid
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from xml.etree import ElementTree
 
+from kit.carrier import Carrier, Dial, Response, place
+from kit.server import Handler, Server, server_tls
+from kit.signer import twilio_headers
 from standardwebhooks import Webhook
 
 from cluster import NODES, substitute, wait_until
@@ -61,9 +60,8 @@ def edit(page: str, directory: str) -> None:
 
 
 def post(url: str, fields: dict[str, str]) -> bytes:
-    signed = url + "".join(name + value for name, value in sorted(fields.items()))
-    signature = base64.b64encode(hmac.digest(ACCOUNT["AUTH_TOKEN"].encode(), signed.encode(), "sha1")).decode()
-    request = urllib.request.Request(url, urllib.parse.urlencode(fields).encode(), {"X-Twilio-Signature": signature})
+    headers = twilio_headers(ACCOUNT["AUTH_TOKEN"], url, fields)
+    request = urllib.request.Request(url, urllib.parse.urlencode(fields).encode(), headers)
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as response:
         return response.read()
 
@@ -75,39 +73,25 @@ def keys(url: str) -> str:
     return json.loads(Path("opened").read_text())["challenge"]["digits"]
 
 
-def answer(call: str, dial: dict[str, str]) -> None:
+def answer(dial: Dial) -> None:
     """Plays the call as Twilio would, for a person who enters what is asked."""
-    base = {"AccountSid": ACCOUNT["ACCOUNT_SID"], "CallSid": call, "From": dial["From"], "To": dial["To"]}
-    url: str | None = dial["Url"]
+    base = {"AccountSid": ACCOUNT["ACCOUNT_SID"], "CallSid": dial.call, "From": dial.form["From"], "To": dial.to}
+    url: str | None = dial.form["Url"]
     entry: dict[str, str] = {}
     print("called back at", url, flush=True)
     while url:
         document = ElementTree.fromstring(post(url, base | {"CallStatus": "in-progress"} | entry))
         print("heard", *(say.text for say in document.iter("Say")), flush=True)
         verb = next((verb for verb in document if verb.tag in ("Gather", "Redirect")), None)
-        entry = {"Digits": keys(dial["Url"])} if verb is not None and verb.tag == "Gather" else {}
+        entry = {"Digits": keys(dial.form["Url"])} if verb is not None and verb.tag == "Gather" else {}
         url = None if verb is None else urllib.parse.urljoin(url, verb.get("action") or verb.text)
-    post(dial["StatusCallback"], base | {"CallStatus": "completed"})
+    post(dial.form["StatusCallback"], base | {"CallStatus": "completed"})
 
 
-class Handler(BaseHTTPRequestHandler):
-    def body(self) -> bytes:
-        return self.rfile.read(int(self.headers["Content-Length"]))
-
-    def respond(self, status: int, body: bytes = b"") -> None:
-        self.send_response_only(status)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-
-class Carrier(Handler):
-    def do_POST(self) -> None:
-        key = base64.b64encode(f"{ACCOUNT['API_KEY_SID']}:{ACCOUNT['API_KEY_SECRET']}".encode()).decode()
-        assert self.headers["Authorization"] == f"Basic {key}" and ACCOUNT["ACCOUNT_SID"] in self.path
-        call, dial = f"CA{uuid.uuid4().hex}", dict(urllib.parse.parse_qsl(self.body().decode()))
-        self.respond(201, json.dumps({"sid": call}).encode())
-        threading.Thread(target=answer, args=(call, dial), daemon=True).start()
+def authenticate(dial: Dial) -> Response:
+    key = base64.b64encode(f"{ACCOUNT['API_KEY_SID']}:{ACCOUNT['API_KEY_SECRET']}".encode()).decode()
+    assert dial.headers["Authorization"] == f"Basic {key}" and ACCOUNT["ACCOUNT_SID"] in dial.path
+    return place(dial)
 
 
 def serve(certificate: str, secret: str) -> None:
@@ -118,13 +102,10 @@ def serve(certificate: str, secret: str) -> None:
             print("received", outcome["attempt"], outcome["state"], flush=True)
             self.respond(200)
 
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(certificate)
-    receiver, carrier = ThreadingHTTPServer(RECEIVER, Receiver), ThreadingHTTPServer(CARRIER, Carrier)
-    receiver.socket = tls.wrap_socket(receiver.socket, server_side=True)
-    threading.Thread(target=receiver.serve_forever, daemon=True).start()
+    Server(Receiver, host=RECEIVER[0], port=RECEIVER[1], tls=server_tls(certificate))
+    Carrier(authenticate, answer, host=CARRIER[0], port=CARRIER[1])
     print("listening", flush=True)
-    carrier.serve_forever()
+    threading.Event().wait()
 
 
 if __name__ == "__main__":

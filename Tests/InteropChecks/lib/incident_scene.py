@@ -1,20 +1,18 @@
 """A cluster with a backend, a platform, carriers, a checker and a receiver, each of which can be broken."""
 
-import base64
 import contextlib
-import hmac
 import itertools
 import json
 import shutil
 import signal
 import subprocess
-import threading
 import urllib.parse
 from collections.abc import Callable, Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from xml.etree import ElementTree
 
+from kit.carrier import Carrier, Dial, Response
+from kit.signer import twilio_headers
 from stretch import FINDINGS, Phase, Scrape, critical_codes, parse
 
 from cluster import NODES, Cluster, new_webhook_secret, substitute, temporary, wait_until
@@ -22,15 +20,11 @@ from cluster import NODES, Cluster, new_webhook_secret, substitute, temporary, w
 # Just more than the ten failures that make a symptom, and the same number for each node.
 CALLS = 12
 CODE = "482913"
-FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 
 
-class Services(ThreadingHTTPServer):
-    request_queue_size = 64
-
+class Services(Carrier):
     def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.origin = f"http://127.0.0.1:{self.server_port}"
+        super().__init__(self.dial, routes={"/receiver": self.receive, "/checker": self.check})
         self.refused_attempt = ""
         self.repair()
 
@@ -39,33 +33,15 @@ class Services(ThreadingHTTPServer):
         self.statuses: dict[str, int | None] = {"trial": 201, "spare": 201, "checker": 200, "receiver": 200}
         self.checker_agrees = True
 
+    def dial(self, dial: Dial) -> Response:
+        return self.statuses["spare" if dial.is_spare else "trial"], {"sid": f"CA{dial.to[1:]}"}
 
-class Handler(BaseHTTPRequestHandler):
-    server: Services
+    def receive(self, body: bytes) -> Response:
+        is_refused = json.loads(body)["data"]["attempt"] == self.refused_attempt
+        return 400 if is_refused else self.statuses["receiver"], {}
 
-    def do_POST(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        if self.path == "/receiver":
-            is_refused = json.loads(body)["data"]["attempt"] == self.server.refused_attempt
-            self.respond(400 if is_refused else self.server.statuses["receiver"], {})
-        elif self.path == "/checker":
-            self.respond(self.server.statuses["checker"], {"right": self.server.checker_agrees})
-        else:
-            number = urllib.parse.parse_qs(body.decode())["To"][0]
-            self.respond(
-                self.server.statuses["spare" if "/ACspare/" in self.path else "trial"], {"sid": f"CA{number[1:]}"}
-            )
-
-    def respond(self, status: int | None, value: object) -> None:
-        if status:
-            body = json.dumps(value).encode()
-            self.send_response(status)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-    def log_message(self, *_: object) -> None:
-        pass
+    def check(self, _: bytes) -> Response:
+        return self.statuses["checker"], {"right": self.checker_agrees}
 
 
 class Scene(Cluster):
@@ -252,10 +228,7 @@ class Call:
 
     def post(self, url: str, **fields: str) -> tuple[int, bytes]:
         form = {"CallSid": f"CA{self.number[1:]}", "CallStatus": "in-progress"} | fields
-        secret = self.scene.file["providers"]["twilio"]["secret"]
-        text = url + "".join(itertools.chain(*sorted(form.items())))
-        signature = base64.b64encode(hmac.digest(secret.encode(), text.encode(), "sha1"))
-        headers = FORM | {"X-Twilio-Signature": signature.decode()}
+        headers = twilio_headers(self.scene.file["providers"]["twilio"]["secret"], url, form)
         return self.scene.send(self.node, "POST", "/" + url.split("/", 3)[3], urllib.parse.urlencode(form), headers)
 
     def placed(self) -> "Call":
@@ -280,10 +253,5 @@ class Call:
 
 @contextlib.contextmanager
 def new_scene() -> Iterator[Scene]:
-    with Services() as services:
-        threading.Thread(target=services.serve_forever, args=(0.05,), daemon=True).start()
-        try:
-            with temporary(lambda directory: Scene(directory, services)) as scene:
-                yield scene
-        finally:
-            services.shutdown()
+    with Services() as services, temporary(lambda directory: Scene(directory, services)) as scene:
+        yield scene

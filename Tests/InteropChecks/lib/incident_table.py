@@ -5,7 +5,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 
-from incident_scene import CALLS, FORM, Call, Scene
+from incident_scene import CALLS, Call, Scene
+from kit.signer import FORM
 
 from cluster import NODES, wait_until
 

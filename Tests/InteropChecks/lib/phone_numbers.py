@@ -3,34 +3,16 @@
 import http.client
 import itertools
 import json
-import threading
 from collections.abc import Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from urllib.parse import parse_qs
 
 import phonenumbers
+from kit.carrier import Carrier
 from phonenumbers import PhoneMetadata, PhoneNumber, ValidationResult
 
 from cluster import NODES, Cluster, local_cluster, wait_until
 
 # National prefixes and carrier selection codes; the oracle says where each is one.
 INSERTS = ("0", "1", "8", "06", "80", "90", "015", "9015", "1001", "1831", "1900", "15001", "17951", "180020")
-
-
-class Carrier(BaseHTTPRequestHandler):
-    called: list[str] = []
-
-    def do_POST(self) -> None:
-        self.called.extend(parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())["To"])
-        body = b'{"sid":"CA1"}'
-        self.send_response_only(201)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-
-class Server(ThreadingHTTPServer):
-    request_queue_size = 128
 
 
 class Client:
@@ -81,7 +63,7 @@ def wrong_lengths(code: int, national: str) -> Iterator[str]:
             yield text
 
 
-def check(client: Client) -> None:
+def check(client: Client, carrier: Carrier) -> None:
     phones = sorted(set(examples("fixed_line", "mobile")))
     # A toll-free number that begins with a national prefix is refused like any other.
     services = [(c, n) for c, n in examples("toll_free", "voip") if n[0] != "0" and c not in (370, 375)]
@@ -98,15 +80,14 @@ def check(client: Client) -> None:
     assert lengths and not accepted, accepted
 
     expected = sorted(statuses.keys() - refused.keys())
-    wait_until("the carrier has every call", lambda: len(Carrier.called) >= len(expected))
-    assert sorted(Carrier.called) == expected
+    wait_until("the carrier has every call", lambda: len(carrier.dials) >= len(expected))
+    assert sorted(carrier.numbers()) == expected
     print(f"Passed: {len(statuses)} examples, {len(spellings)} other spellings and {len(lengths)} wrong lengths.")
 
 
 def main() -> None:
     # The trial carrier's URL has this port.
-    with local_cluster() as cluster, Server(("127.0.0.1", cluster.port), Carrier) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    with local_cluster() as cluster, Carrier(port=cluster.port) as carrier:
         cluster.configure(
             {
                 '["+1500555", "+120255501"]': json.dumps([f"+{digit}" for digit in range(1, 10)]),
@@ -115,8 +96,7 @@ def main() -> None:
             }
         )
         cluster.start(*NODES)
-        check(Client(cluster))
-        server.shutdown()
+        check(Client(cluster), carrier)
 
 
 if __name__ == "__main__":

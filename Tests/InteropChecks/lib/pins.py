@@ -2,19 +2,18 @@
 
 import contextlib
 import http.client
-import http.server
 import json
 import re
 import signal
 import subprocess
 import sys
-import threading
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 import pyotp
+from kit.server import Handler, Server
 from standardwebhooks import Webhook
 
 from cluster import NODES, Cluster, local_cluster, substitute, wait_until
@@ -71,24 +70,21 @@ class Question:
     subject: str
 
 
-class Relay(http.server.ThreadingHTTPServer):
+class Relay(Server):
     """Passes checks on, and can withhold the answers to node 1; the path names the node."""
 
-    request_queue_size = 64
-
     def __init__(self, checker: Checker) -> None:
-        super().__init__(("127.0.0.1", 0), RelayHandler)
+        super().__init__(RelayHandler)
         self.checker = checker
         self.questions: list[Question] = []
         self.holding = False
-        threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
-class RelayHandler(http.server.BaseHTTPRequestHandler):
+class RelayHandler(Handler):
     server: Relay
 
     def do_POST(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"]))
+        body = self.body()
         question = Question(int(self.path[1:]), self.headers["webhook-id"], json.loads(body)["data"]["subject"])
         holds = self.server.holding and question.node == 1
         self.server.questions.append(question)
@@ -98,10 +94,7 @@ class RelayHandler(http.server.BaseHTTPRequestHandler):
                 # Until the node is gone.
                 self.rfile.read()
                 return
-            self.send_response_only(status)
-            self.send_header("Content-Length", str(len(answer)))
-            self.end_headers()
-            self.wfile.write(answer)
+            self.respond(status, answer)
 
 
 def command(cluster: Cluster, *words: str) -> list[str]:
@@ -206,7 +199,7 @@ def main() -> None:
         relay = Relay(checker)
         for node in NODES:
             path = cluster.directory / f"node-{node}.json5"
-            url = f'"http://127.0.0.1:{relay.server_port}/{node}", timeout_ms: 10000'
+            url = f'"{relay.origin}/{node}", timeout_ms: 10000'
             path.write_text(substitute(path.read_text(), {json.dumps(cluster.file["checker"]["url"]): url}))
         cluster.start(*NODES)
         with ThreadPoolExecutor(2) as pool:

@@ -7,16 +7,14 @@ import os
 import re
 import socket
 import subprocess
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from types import SimpleNamespace
-from urllib.parse import parse_qs
 
 import hearing
-from kit import checker as trial_checker
+from kit.checker import RIGHT, WRONG, checker
+from kit.server import Handler, Server
 from pbx import APPROVED, GREETING, INSTRUCTIONS, PBX, PROMPT, contact, local_pbx
 from softphone import Softphone
 
@@ -200,7 +198,7 @@ def amount_from_a_bank_file(pbx, phone):
     phone.answer()
     prompt = re.search(r'prompt: "(.*)"', flow_of_the_manual())[1]
     phone.hear_request(prompt.format(amount="8 euros and 85 cents", payee="Shop"))
-    phone.type(trial_checker.RIGHT + "#")
+    phone.type(RIGHT + "#")
     phone.await_end()
     assert pbx.state("bank-file") == "verified"
 
@@ -346,9 +344,9 @@ def silence_and_agent(pbx, phone):
 def inbound_pin(pbx, phone):
     phone.dial(f"sip:+12025550100@127.0.0.1:{pbx.sip_port}")
     phone.hear(ASK)
-    phone.press(trial_checker.WRONG + "#")
+    phone.press(WRONG + "#")
     phone.hear("That code is not right. Please enter it again.")
-    phone.press(trial_checker.RIGHT)
+    phone.press(RIGHT)
     phone.hear(VERIFIED)
     phone.await_end()
     assert (pbx.state("inbound"), pbx.end_of("inbound")) == ("verified", "completed")
@@ -489,17 +487,14 @@ def unplayable_prompt(pbx, phone):
 def backend(pbx):
     """Opens the attempt of an inbound call, as the example dialplan expects; yields its URL."""
 
-    class Handler(BaseHTTPRequestHandler):
+    class Backend(Handler):
         def do_POST(self):
-            form = parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
-            pbx.open("inbound", "standing", call=form["call"][0], subject=form["from"][0])
-            self.send_response(200)
-            self.end_headers()
-            self.wfile.write(b"inbound\n")
+            form = self.form()
+            pbx.open("inbound", "standing", call=form["call"], subject=form["from"])
+            self.respond(200, b"inbound\n")
 
-    with HTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        yield f"http://127.0.0.1:{server.server_port}/"
+    with Server(Backend) as server:
+        yield f"{server.origin}/"
 
 
 def extend(pbx, backend_url):
@@ -546,7 +541,7 @@ def main():
     together += [mailbox_with_tones, person_with_drawn_digits, carrier_test, extension]
     together += [payer_who_types_along, fraud_key_during_the_instructions, only_the_last_digit_arrives, doubled_key]
     together += [star_in_the_entry, amount_from_a_bank_file, repeated_open_and_failover]
-    with local_pbx() as pbx, trial_checker.checker(pbx.cluster), backend(pbx) as backend_url:
+    with local_pbx() as pbx, checker(pbx.cluster), backend(pbx) as backend_url:
         pbx.cluster.configure({"flows: {": FLOWS + flow_of_the_manual().replace('"trial"', '"bank"')})
         numbers = [f"+120255501{60 + n}" for n in range(len(together) - 1)] + [FAILING_OVER]
         phones = [pbx.phone(number) for number in numbers]
@@ -574,7 +569,7 @@ def main():
         assert not os.listdir(pbx.speech_files), "every speech file is deleted"
         files = {file.name: file.read_text() for file in pbx.home.iterdir() if file.suffix in TEXT_FILES}
         assert "STREAM FILE" in files["messages.log"]
-        for secret in (trial_checker.RIGHT, trial_checker.WRONG, "Example Shop", *pbx.cluster.file["tokens"].values()):
+        for secret in (RIGHT, WRONG, "Example Shop", *pbx.cluster.file["tokens"].values()):
             assert not [name for name, text in files.items() if re.search(rf"\b{secret}\b", text)], secret
 
 

@@ -1,16 +1,14 @@
 """An HTTPS webhook receiver that misbehaves as the request's path says."""
 
-import contextlib
 import email.utils
-import http.server
 import socket
-import socketserver
-import ssl
 import struct
 import threading
 import time
 from dataclasses import dataclass
 from pathlib import Path
+
+from kit import server
 
 PAUSE_SECONDS = 3
 # The start of a response, and the part that repeats for ever.
@@ -31,34 +29,23 @@ class Arrival:
     position: int
 
 
-class Receiver(socketserver.ThreadingTCPServer):
-    daemon_threads = True
-    request_queue_size = 256
-
+class Receiver(server.Server):
     def __init__(self, host: str, certificate: Path, key: Path) -> None:
-        super().__init__((host, 0), Handler)
-        self.port = self.server_address[1]
-        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        self.tls.load_cert_chain(certificate, key)
+        super().__init__(Handler, host=host, tls=server.server_tls(certificate, key))
         self.arrivals: dict[str, list[Arrival]] = {}
         self.repaired = False
         # While clear, requests are recorded but get no response.
         self.responding = threading.Event()
         self.responding.set()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def finish_request(self, request, client_address) -> None:
-        with contextlib.suppress(OSError), self.tls.wrap_socket(request, server_side=True) as connection:
-            Handler(connection, client_address, self)
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class Handler(server.Handler):
     protocol_version = "HTTP/1.1"
     server: Receiver
     position = -1
 
     def do_POST(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"]))
+        body = self.body()
         name = self.path[1:].partition("?")[0]
         self.position += 1
         if name == "stale" and self.position > 0:
@@ -87,9 +74,3 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.respond(429, **{"Retry-After": date if name == "date" else str(PAUSE_SECONDS)})
         else:
             self.respond(200)
-
-    def respond(self, status: int, **headers: str) -> None:
-        self.send_response_only(status)
-        for name, value in (headers | {"Content-Length": "0"}).items():
-            self.send_header(name, value)
-        self.end_headers()

@@ -3,9 +3,7 @@
 The arguments are builds of those releases. VERDICT_BINARY writes the evidence.
 """
 
-import base64
 import contextlib
-import hmac
 import json
 import re
 import shutil
@@ -21,6 +19,7 @@ from urllib.parse import urlencode
 import yaml
 from kit.carrier import BLOCKED, PLACED, carriers
 from kit.checker import FAILS, RIGHT, WRONG, checker
+from kit.signer import twilio_headers
 
 from cluster import NODES, Cluster, temporary, wait_until
 
@@ -126,10 +125,8 @@ class Producer(Cluster):
     def send(self, method: str, path: str, body: Any = None) -> bytes:
         headers = {}
         if path.startswith("callbacks/twilio/"):
-            signed = f"https://127.0.0.1:{self.port + 1}/v1/{path}" + "".join(map("".join, sorted(body.items())))
-            signature = hmac.digest(self.file["providers"]["twilio"]["secret"].encode(), signed.encode(), "sha1")
-            headers["X-Twilio-Signature"] = base64.b64encode(signature).decode()
-            headers["Content-Type"], body = "application/x-www-form-urlencoded", urlencode(body)
+            url = f"https://127.0.0.1:{self.port + 1}/v1/{path}"
+            headers, body = twilio_headers(self.file["providers"]["twilio"]["secret"], url, body), urlencode(body)
         else:
             headers["Authorization"] = f"Bearer {self.file['tokens']['read' if method == 'GET' else 'ingest']}"
             body = json.dumps(body) if body else None

@@ -22,7 +22,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
-from kit import checker as trial_checker
+from kit.checker import RIGHT, CheckerHandler
 
 from cluster import NODES, Cluster, local_cluster, new_webhook_secret, substitute, wait_until
 
@@ -165,7 +165,7 @@ def call(cluster: Cluster, node: int, method: str, path: str, body: object = Non
 
 def verify(cluster: Cluster, node: int, attempt: str, **opening: object) -> None:
     call(cluster, node, "PUT", f"/v1/attempts/{attempt}", opening)
-    digits = {"call": attempt, "event": "digits", "sequence": 1, "digits": trial_checker.RIGHT}
+    digits = {"call": attempt, "event": "digits", "sequence": 1, "digits": RIGHT}
     response = call(cluster, node, "POST", f"/v1/attempts/{attempt}/callbacks", digits)
     assert response["state"] == "verified", response
 
@@ -201,7 +201,7 @@ def check_request_after_handshake() -> None:
         start(cluster)
         # The later deliveries reuse the connection.
         for count in range(1, 4):
-            verify(cluster, 1, f"va_{count}", flow="login", challenge={"digits": trial_checker.RIGHT})
+            verify(cluster, 1, f"va_{count}", flow="login", challenge={"digits": RIGHT})
             await_deliveries(cluster, count)
         assert service.attempts("guarded") == service.attempts("open") == {"va_1", "va_2", "va_3"}
         assert service.serial_numbers and not service.errors, service.errors
@@ -212,7 +212,7 @@ class Renewal:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.volume = Volume(cluster, LIFETIME_SECONDS)
-        self.receiver, self.checker = Service(cluster, ClosingHandler), Service(cluster, trial_checker.Handler)
+        self.receiver, self.checker = Service(cluster, ClosingHandler), Service(cluster, CheckerHandler)
         self.done = threading.Event()
         self.decided: list[str] = []
         # The nodes that get traffic. The lock is held during each verification.

@@ -4,7 +4,6 @@ Both ways back start from the same lost history, so that the check waits for an 
 """
 
 import contextlib
-import hashlib
 import json
 import shlex
 import shutil
@@ -12,13 +11,11 @@ import signal
 import sqlite3
 import subprocess
 import sys
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
-from urllib.parse import parse_qs
 
 from example_backend import PAYMENT, send
+from kit.carrier import Carrier, Response
 
 from cluster import NODES, Cluster, free_base_port, new_webhook_secret, substitute, temporary, wait_until
 
@@ -26,33 +23,19 @@ from cluster import NODES, Cluster, free_base_port, new_webhook_secret, substitu
 QUEUED = [f"+1202555012{digit}" for digit in range(8)]
 LOST = ["lost1", "lost2", "lost3", "lost4"]
 NEW = [f"new{number}" for number in range(8)]
-rung: list[str] = []
 posted: list[dict[str, Any]] = []
 
 
-class Outside(BaseHTTPRequestHandler):
-    """The carriers and the webhook's receiver."""
-
-    def do_POST(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        if self.path == "/hook":
-            posted.append(json.loads(body))
-        else:
-            rung.extend(parse_qs(body.decode())["To"])
-        reply = json.dumps({"sid": "CA" + hashlib.sha256(body).hexdigest()[:32]}).encode()
-        self.send_response(201)
-        self.send_header("Content-Length", str(len(reply)))
-        self.end_headers()
-        self.wfile.write(reply)
-
-    def log_message(self, *_: object) -> None:
-        pass
+def receive(body: bytes) -> Response:
+    posted.append(json.loads(body))
+    return 201, {}
 
 
 class Bank(Cluster):
     def __init__(self, directory: Path) -> None:
         self.backend = free_base_port()
         super().__init__(directory, "--backend", str(self.backend))
+        self.carrier = Carrier(routes={"/hook": receive}, port=self.port)
         self.saved = directory / "saved"
         self.saved.mkdir()
         self.codes: dict[str, str] = {}
@@ -153,7 +136,7 @@ def lose_history(bank: Bank) -> str:
     bank.ask("backup", "--to", bank.saved / "backup")
     bank.signal_nodes(signal.SIGSTOP)
     subprocess.run(["cp", "-a", *(bank.directory / f"node-{node}" for node in NODES), bank.saved], check=True)
-    assert QUEUED[-1] not in rung, "no dial waits in the copies"
+    assert QUEUED[-1] not in bank.carrier.numbers(), "no dial waits in the copies"
     bank.signal_nodes(signal.SIGCONT)
 
     bank.approve("paid")
@@ -236,19 +219,18 @@ def check_status(bank: Bank) -> None:
 def check_dials(bank: Bank) -> None:
     # The oldest dial of a flow goes first, so any old one would ring before this.
     bank.queue("+12025550130")
-    wait_until("a new dial rings", lambda: "+12025550130" in rung)
-    assert len(rung) == len(NEW) + 1, rung
+    wait_until("a new dial rings", lambda: "+12025550130" in bank.carrier.numbers())
+    assert len(bank.carrier.dials) == len(NEW) + 1, bank.carrier.numbers()
 
 
 def main() -> None:
-    with temporary(Bank) as bank, ThreadingHTTPServer(("127.0.0.1", bank.port), Outside) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    with temporary(Bank) as bank:
         origins = [lose_history(bank)]
         for go_back in (return_to_copies, restore):
             for node in NODES:
                 shutil.rmtree(bank.directory / f"node-{node}")
             go_back(bank)
-            rung.clear()
+            bank.carrier.dials.clear()
             posted.clear()
             bank.start(*NODES)
             for check in (check_backend, check_marks, check_status, check_dials):

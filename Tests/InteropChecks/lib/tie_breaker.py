@@ -1,22 +1,21 @@
 """Five nodes from `verdict init --tie-breaker`, with a proxy per region. The printed times are no assertions."""
 
-import base64
 import contextlib
-import hmac
 import http.client
-import http.server
 import json
 import os
 import select
 import signal
 import socket
-import socketserver
 import ssl
 import subprocess
-import threading
 import time
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
+
+from kit.carrier import Carrier
+from kit.server import Handler, Server, server_tls
+from kit.signer import twilio_headers
 
 from cluster import Cluster, free_base_port, new_webhook_secret, substitute, temporary, wait_until
 
@@ -28,20 +27,7 @@ def host(node):
     return f"127.0.0.{node}"
 
 
-class Server(socketserver.ThreadingTCPServer):
-    daemon_threads = True
-    request_queue_size = 64
-
-    def __init__(self, handler):
-        super().__init__((host(1), 0), handler)
-        self.port = self.server_address[1]
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-
-class Handler(http.server.BaseHTTPRequestHandler):
-    def log_message(self, *_):
-        pass
-
+class Tunnel(Handler):
     def do_CONNECT(self):
         if self.server.mode == "hang":
             self.rfile.read()
@@ -60,37 +46,23 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 if self.server.mode == "open":
                     other[source].sendall(data)
 
-    def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
-        if self.path == "/hook":
-            self.server.outcomes.append(body)
-        else:
-            self.server.rings.append(dict(urllib.parse.parse_qsl(body)))
-        reply = json.dumps({"sid": f"CA{len(self.server.rings):032}"}).encode()
-        self.send_response(201)
-        self.send_header("Content-Length", str(len(reply)))
-        self.end_headers()
-        self.wfile.write(reply)
-
 
 class Proxy(Server):
     def __init__(self, upstream):
         self.upstream, self.mode = upstream.server_address, "open"
-        super().__init__(Handler)
+        super().__init__(Tunnel)
 
 
-class Internet(Server):
+class Internet(Carrier):
     """The carrier and the webhook receiver."""
 
     def __init__(self, files):
-        self.rings, self.outcomes = [], []
-        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        self.tls.load_cert_chain(files / "node.pem", files / "node.key")
-        super().__init__(Handler)
+        self.outcomes = []
+        super().__init__(routes={"/hook": self.receive}, tls=server_tls(files / "node.pem", files / "node.key"))
 
-    def finish_request(self, request, address):
-        with contextlib.suppress(OSError), self.tls.wrap_socket(request, server_side=True) as connection:
-            Handler(connection, address, self)
+    def receive(self, body):
+        self.outcomes.append(body.decode())
+        return 201, {}
 
 
 class Regions(Cluster):
@@ -112,7 +84,7 @@ class Regions(Cluster):
         path.write_text(substitute(path.read_text(), {before: f"{json.dumps(members)[1:-1]}, {before}"}))
 
     def start(self):
-        origin = f"https://{host(1)}:{self.internet.port}"
+        origin = self.internet.origin
         carrier = {"name": "main", "provider": "twilio", "from": "+15005550001", "api": origin, "ca": "ca.pem"}
         settings = {
             "dialing": {"allowed_prefixes": ["+1"], "carriers": [carrier]},
@@ -170,14 +142,10 @@ class Regions(Cluster):
         self.send("PUT", f"/v1/attempts/va_{self.calls}", body)
         return f"va_{self.calls}"
 
-    def callback(self, url, **fields):
-        fields |= {"AccountSid": ACCOUNT, "CallSid": f"CA{len(self.internet.rings):032}", "CallStatus": "in-progress"}
+    def callback(self, ring, url, **fields):
+        fields |= {"AccountSid": ACCOUNT, "CallSid": ring.call, "CallStatus": "in-progress"}
         url = url.partition("#")[0]
-        signed = url + "".join(name + fields[name] for name in sorted(fields))
-        headers = {
-            "Content-Type": "application/x-www-form-urlencoded",
-            "X-Twilio-Signature": base64.b64encode(hmac.digest(SECRET.encode(), signed.encode(), "sha1")),
-        }
+        headers = twilio_headers(SECRET, url, fields)
         with contextlib.closing(self.connection(WEST[0])) as connection:
             connection.request("POST", "/" + url.split("/", 3)[3], urllib.parse.urlencode(fields), headers)
             return ElementTree.fromstring(connection.getresponse().read())
@@ -187,10 +155,10 @@ class Regions(Cluster):
 
     def call(self, what):
         begun, attempt = time.monotonic(), self.open()
-        (ring,) = wait_until("it rings", lambda: [r for r in self.internet.rings if f"/{attempt}?" in r["Url"]])
+        (ring,) = wait_until("it rings", lambda: [r for r in self.internet.dials if f"/{attempt}?" in r.form["Url"]])
         print(f"{what}: rang after {time.monotonic() - begun:.1f} s", flush=True)
-        action = self.callback(ring["Url"]).find("Gather").get("action")
-        self.callback(urllib.parse.urljoin(ring["Url"], action), Digits=CODE)
+        action = self.callback(ring, ring.form["Url"]).find("Gather").get("action")
+        self.callback(ring, urllib.parse.urljoin(ring.form["Url"], action), Digits=CODE)
         assert '"verified"' in self.outcome(attempt)
 
 
@@ -242,9 +210,9 @@ def check(regions):
     regions.await_leader(WEST[1])
     assert "need a restart" not in (regions.directory / f"node-{WEST[0]}.log").read_text()
 
-    numbers = [ring["To"] for ring in regions.internet.rings]
+    numbers = regions.internet.numbers()
     assert len(numbers) == len(set(numbers)) == 5, numbers
-    assert host(TIE_BREAKER) not in json.dumps(regions.internet.rings)
+    assert host(TIE_BREAKER) not in json.dumps([ring.form for ring in regions.internet.dials])
 
 
 if __name__ == "__main__":

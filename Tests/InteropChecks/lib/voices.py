@@ -5,13 +5,12 @@ import json
 import os
 import re
 import subprocess
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 import agi
+from kit.server import Handler, Server
 
 from cluster import NODES, Cluster, local_cluster
 
@@ -228,41 +227,32 @@ def late_espeak(cluster: Cluster) -> None:
     assert "8," in texts.read_text().splitlines(), "each digit is a text of its own"
 
 
-class FaultyNode(BaseHTTPRequestHandler):
+class FaultyNode(Handler):
     verb = ""
 
     def do_POST(self) -> None:
-        self.rfile.read(int(self.headers["Content-Length"]))
-        body = f"<Response>{self.verb}</Response>".encode()
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(body)))
-        self.send_header("Verdict-Variables", "true")
-        self.end_headers()
-        self.wfile.write(body)
+        self.body()
+        self.respond(200, f"<Response>{self.verb}</Response>".encode(), **{"Verdict-Variables": "true"})
 
 
 def impossible_numbers(cluster: Cluster) -> None:
     verbs = {"digits": '<Gather numDigits="-1" action="/next"/>', "pause": f'<Pause length="{10**16}"/>'}
-    with HTTPServer(("127.0.0.1", 0), FaultyNode) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    with Server(FaultyNode) as server:
         for name, verb in verbs.items():
             FaultyNode.verb = verb
             speech, texts = noting(cluster, name, 0)
-            error = agi.play(cluster, name, speech, "1", origin=f"http://127.0.0.1:{server.server_port}")["error"]
+            error = agi.play(cluster, name, speech, "1", origin=server.origin)["error"]
             assert "cannot run the response" in error and name in error, error
             assert "Sorry" in texts.read_text(), "the caller hears the error prompt"
-        server.shutdown()
 
 
 def older_node(cluster: Cluster) -> None:
     """It does not name the amounts, so every number counts."""
-    with HTTPServer(("127.0.0.1", 0), FaultyNode) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    with Server(FaultyNode) as server:
         for text, is_said in ("2000000", False), ("2000, 0 800 500 500", True):
             FaultyNode.verb = f'<Say language="uk">{text}</Say><Hangup/>'
-            error = agi.play(cluster, "older", ESPEAK, "", origin=f"http://127.0.0.1:{server.server_port}")["error"]
+            error = agi.play(cluster, "older", ESPEAK, "", origin=server.origin)["error"]
             assert not error if is_said else "cannot say" in error, (text, error)
-        server.shutdown()
 
 
 def time_piper(cluster: Cluster) -> None:
