@@ -62,10 +62,10 @@ def newcomer(pbx, welcome):
 
 
 def code_with_a_key_during_the_prompt(pbx, phone):
-    pbx.open("code", "wordy", phone, challenge={"digits": "482913"}, targets={"verified": OK}, proof=True)
+    pbx.open("code", "wordy", phone, challenge={"digits": "048291"}, targets={"verified": OK}, proof=True)
     phone.answer()
     phone.await_sound()
-    phone.press("482913")
+    phone.press("048291")
     phone.await_end()
     assert pbx.state("code") == "verified" and not phone.has_heard(WORDY)
     # The dialplan has got the target with its proof, and has sent the call on.

@@ -229,6 +229,35 @@ def endings(cluster: Cluster, recipe: Recipe) -> None:
     assert recipe(cluster, Caller("unknown", [], patience=2)) == "unavailable"
 
 
+def call_across_nodes(cluster: Cluster) -> None:
+    """Reports a call under its SIP Call-ID. Each entry goes to another node, and is then repeated at node 1."""
+    call = f"{uuid.uuid4().hex}@192.0.2.1"
+
+    def ask(node: int, path: str, body: object = None) -> Any:
+        def attempt() -> Any:
+            method, role = ("POST", "ingest") if body else ("GET", "read")
+            status, text = cluster.request(node, method, f"/v1/attempts{path}", body, role)
+            assert status in (200, 201, 503), (status, text)
+            return status != 503 and json.loads(text)
+
+        return wait_until(f"{path} is answered", attempt)
+
+    def report(node: int, event: str, **fields: str) -> Any:
+        return ask(node, "/across/callbacks?hold_ms=2000", {"call": call, "event": event} | fields)
+
+    ask(1, "/across", {"flow": "login", "challenge": {"digits": CODE}})
+    answer = report(1, "answered")
+    for node, digits, tries in ((2, "975310", 3), (3, CODE, 2)):
+        assert (answer["next"]["action"], answer["next"]["tries_left"]) == ("gather", tries), answer
+        entry = {"sequence": str(answer["next"]["step"]), "digits": digits}
+        answer = report(node, "digits", **entry)
+        assert report(1, "digits", **entry) == answer
+    assert answer["state"] == "verified" and answer["call_verified"], answer
+    assert report(2, "ended")["state"] == "verified"
+    found = wait_until("the search finds the call", lambda: ask(3, f"?call={quote(call, safe='')}")["attempts"])
+    assert [attempt["outcome"]["verified_call"] for attempt in found] == [call], found
+
+
 def main() -> None:
     with local_cluster() as cluster:
         clients = {
@@ -247,6 +276,7 @@ def main() -> None:
         if prefix := os.environ.get("ASTERISK_PREFIX"):
             asterisk.start(cluster, Path(prefix))
             recipes.append(asterisk.asterisk)
+        call_across_nodes(cluster)
         outage(cluster, recipes)
         cluster.stop(1, signal.SIGKILL)
         for recipe in recipes:

@@ -35,13 +35,13 @@ STAND_INS = {
         part "$name"
         [ "$name" = "$QUIT" ] || printf '✔ Test %s passed after 1 s\n' a 'run with 1 test'""",
     "Tests/InteropChecks/common.bash": "need() { :; }; need_pypi() { :; }; need_example_packages() { :; }",
-    "Tests/InteropChecks/sip.sh": "part sip; echo 'Skipped: no namespaces'",
+    "Tests/InteropChecks/links.sh": "part links; echo 'Skipped: no namespaces'",
     "Tests/InteropChecks/tls.sh": "part tls",
     "Tests/seeds.txt": "1\n2",
 }
 LINT = {"format", "shellcheck", "ruff", "mypy", "eslint", "tsc"}
 TESTS = {"build", "mutants--check", "seeds-1", "seeds-2", "Explorer", "Raft", "Regions"}
-INTEROP = {"build", "sip", "tls"}
+INTEROP = {"build", "links", "tls"}
 ALL = LINT | TESTS | INTEROP
 
 
@@ -105,7 +105,7 @@ class Stages(unittest.TestCase):
     def test_failures_of_all_stages_and_their_repair(self):
         failures = ["lint/eslint", "tests/mutants", "tests/RaftTests", "interop/tls"]
         output = self.ci("", ALL, failures, FAIL="eslint mutants--check Raft tls")
-        for text in ("eslint is broken", "Raft is broken", "tls is broken", "Skipped: interop/sip"):
+        for text in ("eslint is broken", "Raft is broken", "tls is broken", "Skipped: interop/links"):
             self.assertIn(text, output)
         self.assertEqual(re.findall(r"\d s  (\w+) +(?:ok|FAIL)", output), ["lint", "build", "tests", "interop"])
         self.assertEqual(len(re.findall(r"\d s  \w+/", output)), 5)
@@ -113,7 +113,7 @@ class Stages(unittest.TestCase):
         # Direct runs neither read nor change the record.
         self.assertTrue(self.expect("Tests/run", 0, TESTS).endswith("\n3 passed, 0 failed\n"))
         self.expect("Tests/run --filter Raft", 0, {"build", "Raft"})
-        self.expect("Tests/interop sip tls", 1, {"sip", "tls"}, FAIL="sip")
+        self.expect("Tests/interop links tls", 1, {"links", "tls"}, FAIL="links")
 
         self.ci("--failed", {"eslint", "build", "mutants--check", "Raft", "tls"}, ["tests/RaftTests"], FAIL="Raft")
         self.ci("--failed", {"build", "Raft"})
