@@ -11,6 +11,8 @@ import unittest
 from pathlib import Path
 
 SCRIPTS = [".ci/run", ".ci/lint", "Tests/run", "Tests/interop", "Tests/jobs.bash", "cluster/swift.bash"]
+# The checks that only the soak runs.
+TOOLS = {"compare", "screenshots", "stages"}
 STAND_INS = {
     # Fails only once, so that a later command of the same part could hide the failure.
     "bin/part": """
@@ -37,6 +39,7 @@ STAND_INS = {
     "Tests/InteropChecks/common.bash": "need() { :; }; need_pypi() { :; }; need_example_packages() { :; }",
     "Tests/InteropChecks/links.sh": "part links; echo 'Skipped: no namespaces'",
     "Tests/InteropChecks/tls.sh": "part tls",
+    **{f"Tests/InteropChecks/{name}.sh": f"part {name}" for name in TOOLS},
     "Tests/seeds.txt": "1\n2",
 }
 LINT = {"format", "shellcheck", "ruff", "mypy", "eslint", "tsc"}
@@ -114,6 +117,7 @@ class Stages(unittest.TestCase):
         self.assertTrue(self.expect("Tests/run", 0, TESTS).endswith("\n3 passed, 0 failed\n"))
         self.expect("Tests/run --filter Raft", 0, {"build", "Raft"})
         self.expect("Tests/interop links tls", 1, {"links", "tls"}, FAIL="links")
+        self.expect("Tests/interop", 0, {"links", "tls"} | TOOLS)
 
         self.ci("--failed", {"eslint", "build", "mutants--check", "Raft", "tls"}, ["tests/RaftTests"], FAIL="Raft")
         self.ci("--failed", {"build", "Raft"})
