@@ -307,14 +307,3 @@ extension Recovery {
         return min(replay.base.index, checkpoint.last.index)
     }
 }
-
-extension SegmentName {
-    /// Ends the names of files in the making.
-    static let unfinished = ".new"
-
-    /// The sequence number in the name of a segment or an index.
-    static func anySequence(_ file: String) -> UInt64? {
-        guard file.hasSuffix(".idx") else { return sequence(file) }
-        return sequence(String(file.dropLast(4)) + ".seg")
-    }
-}

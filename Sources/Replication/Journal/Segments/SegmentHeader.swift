@@ -168,3 +168,14 @@ package enum SegmentName {
     /// The sequence number in a name; nil if another kind of file has it.
     static func sequence(_ file: String) -> UInt64? { segments.number(of: file) }
 }
+
+extension SegmentName {
+    /// Ends the names of files in the making.
+    static let unfinished = ".new"
+
+    /// The sequence number in the name of a segment or an index.
+    static func anySequence(_ file: String) -> UInt64? {
+        guard file.hasSuffix(".idx") else { return sequence(file) }
+        return sequence(String(file.dropLast(4)) + ".seg")
+    }
+}
