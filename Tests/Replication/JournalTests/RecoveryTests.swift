@@ -19,7 +19,7 @@ private func disk(with script: [[LogWrite]]) throws -> (disk: CrashDisk, model: 
 }
 
 /// CRC-32C bit by bit, to check the format from outside.
-private func checksum(_ bytes: some Sequence<UInt8>) -> UInt32 {
+func checksum(_ bytes: some Sequence<UInt8>) -> UInt32 {
     var crc: UInt32 = .max
     for byte in bytes {
         crc ^= UInt32(byte)
@@ -28,7 +28,7 @@ private func checksum(_ bytes: some Sequence<UInt8>) -> UInt32 {
     return ~crc
 }
 
-private func littleEndian(_ value: some FixedWidthInteger) -> [UInt8] {
+func littleEndian(_ value: some FixedWidthInteger) -> [UInt8] {
     (0..<value.bitWidth / 8).map { UInt8(truncatingIfNeeded: value >> ($0 * 8)) }
 }
 

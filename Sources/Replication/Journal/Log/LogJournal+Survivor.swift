@@ -10,15 +10,18 @@ extension LogJournal {
         configuration: JournalConfiguration,
         after checkpoint: LogCheckpoint
     ) throws(JournalError) -> (last: EntryID, terms: [TermRun], hardState: HardState) {
-        var recovery = try Recovery(configuration, checkpoint, on: &disk)
-        try recovery.read(from: &disk) { _ in }
-        try recovery.searchAfterEnd(on: &disk)
-        try recovery.checkEvidence(&disk)
-        try recovery.checkReach { _ in }
-        let point = recovery.replay.point
-        return recovery.restarts
-            ? (checkpoint.last, checkpoint.terms, point.hardState)
-            : (point.last, recovery.replay.terms.runs, point.hardState)
+        let directory = try LogDirectory(on: &disk, configuration)
+        var (log, evidence) = try LogScanner.scan(directory, on: &disk, after: checkpoint) { _ in }
+        evidence.hasPeers = false
+        // The survivor's new cluster takes over no vote.
+        evidence.voteConflict = nil
+        switch RecoveryDecision(evidence) {
+        case .resume:
+            log.replay.commit(through: checkpoint.last.index) { _ in }
+            return (log.replay.point.last, log.replay.terms.runs, log.replay.point.hardState)
+        case .reset: return (checkpoint.last, checkpoint.terms, log.replay.point.hardState)
+        case .repair(let error), .repairAndReset(let error), .refuse(let error): throw error
+        }
     }
 }
 

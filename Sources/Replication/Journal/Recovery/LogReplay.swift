@@ -22,18 +22,15 @@ struct LogReplay {
     /// A truncation went back behind `base`: reading has to begin with an earlier segment.
     private(set) var wentBehindBase = false
 
-    /// Begins with the first batch of a segment.
-    ///
-    /// - Parameters:
-    ///   - tailBytes: cost of committed entries that are kept for the core, at most.
-    ///   - header: the segment's; nil for an empty log.
-    ///   - terms: those of the entries through the segment's start.
-    ///   - floor: entries through this one are known already.
-    init(tailBytes: Int, header: SegmentHeader?, terms: TermRuns, floor: LogIndex) {
-        maxCostBeforeCommit = tailBytes
+    /// An empty log; entries through `floor` are known already.
+    init(_ configuration: JournalConfiguration, floor: LogIndex) {
+        maxCostBeforeCommit = configuration.tailBytes
         self.floor = floor
         base = .zero
-        guard let header else { return }
+    }
+
+    /// Begins with the first batch of a segment; `terms` are those of the entries through its start.
+    mutating func start(at header: SegmentHeader, terms: TermRuns) {
         point = header.start
         base = header.start.last
         self.terms = terms

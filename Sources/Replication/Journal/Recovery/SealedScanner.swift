@@ -1,41 +1,40 @@
-import Digest
 import Raft
 
-extension Recovery {
-    /// What is known of the segments before those that were read.
-    struct Sealed {
-        init(terms: TermRuns) { self.terms = terms }
+/// Finds the entries in the segments that the checkpoint covers, from their headers and indexes.
+///
+/// A missing or corrupt segment among them endangers nothing that was decided. It leaves a gap, which the running
+/// node fills from its peers.
+struct SealedScanner {
+    private let directory: LogDirectory
+    private let checkpoint: LogCheckpoint
+    /// The segments that recovery has already set aside.
+    private let removedFiles: Set<String>
+    /// The directory's files, without the corrupt indexes that this scan has removed.
+    private var names: [String]
+    private var gaps: [LogDamage] = []
 
-        var segments: [LogJournal.Segment] = []
-        var positions = EntryPositions()
-        /// Which entries each of them begins after.
-        var starts: [LogIndex] = []
-        /// The term of every entry that the checkpoint stands for.
-        let terms: TermRuns
-        /// The last entry that they hold, or should.
-        var end = LogIndex.zero
-        var breaks = LogBreaks()
-        /// Something was missing, or made again, and no segment has come yet that a start can begin with.
-        private var isBroken = false
-        /// The segment after the last one is missing, or of no use.
-        var lacksNext = false
-        /// Segments whose files are there but of no use, and whether an index is too.
-        var ruins: [UInt64: Bool] = [:]
+    private var files: [String] { directory.segmentFiles }
+
+    init(_ directory: LogDirectory, without removedFiles: Set<String>, _ checkpoint: LogCheckpoint)
+    {
+        self.directory = directory
+        self.checkpoint = checkpoint
+        self.removedFiles = removedFiles
+        names = directory.names
     }
 
-    /// Looks at the segments that the checkpoint stands for: their headers, and where their entries are.
-    ///
-    /// What is missing or damaged among them endangers nothing that was decided; it leaves a hole, to
-    /// be filled from others.
-    mutating func loadSealed(_ disk: inout some Disk) throws(JournalError) -> Sealed {
-        var sealed = Sealed(terms: TermRuns(checkpoint.terms))
-        guard first > 0 || replay.base.index > .zero else {
-            sealed.positions = replay.positions
-            return sealed
+    /// Returns the segments before `log`, with the positions of all entries, and the corruption among them.
+    consuming func scan(before log: ScannedLog, on disk: inout some Disk)
+        throws(JournalError) -> (sealed: SealedSegments, gaps: [LogDamage])
+    {
+        var sealed = SealedSegments(terms: TermRuns(checkpoint.terms))
+        guard log.firstFile > 0 || log.replay.base.index > .zero else {
+            sealed.positions = log.replay.positions
+            return (sealed, gaps)
         }
         var isFirst = true
         var next = try sealedHeader(at: 0, &disk)
-        for at in 0..<first {
+        for at in 0..<log.firstFile {
             let found = next
             next = try sealedHeader(at: at + 1, &disk)
             guard let header = found else {
@@ -83,15 +82,15 @@ extension Recovery {
                 foundSealed(error, files[at], &sealed)
             }
         }
-        if isFirst, next.map({ isOldest($0) }) ?? false { sealed.end = replay.base.index }
-        if let next, next.start.last == replay.base {
+        if isFirst, next.map({ isOldest($0) }) ?? false { sealed.end = log.replay.base.index }
+        if let next, next.start.last == log.replay.base {
             try come(to: next, &sealed, &disk)
         } else {
-            sealed.comes(to: replay.base, anew: next?.flags.contains(.restart) ?? false)
+            sealed.comes(to: log.replay.base, anew: next?.flags.contains(.restart) ?? false)
         }
-        sealed.mayBegin(after: replay.base)
-        sealed.positions.append(contentsOf: replay.positions)
-        return sealed
+        sealed.mayBegin(after: log.replay.base)
+        sealed.positions.append(contentsOf: log.replay.positions)
+        return (sealed, gaps)
     }
 
     /// The next segment is the one with this header.
@@ -101,7 +100,7 @@ extension Recovery {
     /// else only a look tells.
     private func come(
         to header: SegmentHeader,
-        _ sealed: inout Sealed,
+        _ sealed: inout SealedSegments,
         _ disk: inout some Disk
     ) throws(JournalError) {
         let start = header.start.last
@@ -158,8 +157,9 @@ extension Recovery {
 
     /// Whether the log begins with a segment: what was removed for its age, or was never to be here, is not missing.
     private func isOldest(_ header: SegmentHeader) -> Bool {
-        guard oldest > 1 else { return false }
+        guard directory.oldestSequence > 1 else { return false }
         // A directory that was restored begins with a segment that begins anew.
+        let oldest = directory.oldestSequence
         return header.sequence == oldest || oldest == 2 && header.flags.contains(.restart)
     }
 
@@ -167,11 +167,12 @@ extension Recovery {
         at: Int,
         _ disk: inout some Disk
     ) throws(JournalError) -> SegmentHeader? {
-        guard at < files.count, !gone.contains(files[at]) else { return nil }
+        guard at < files.count, !removedFiles.contains(files[at]) else { return nil }
         var reader = try SegmentReader(files[at], on: &disk)
         guard let header = try reader.header(from: &disk),
-            SegmentName.file(header.sequence) == files[at], header.node == configuration.node,
-            header.cluster == configuration.cluster
+            SegmentName.file(header.sequence) == files[at],
+            header.node == directory.configuration.node,
+            header.cluster == directory.configuration.cluster
         else { return nil }
         return header
     }
@@ -203,14 +204,14 @@ extension Recovery {
     private mutating func foundSealed(
         _ error: JournalError,
         _ file: String,
-        _ sealed: inout Sealed
+        _ sealed: inout SealedSegments
     ) {
         sealed.breaksOff()
         sealed.lacksNext = true
         if let sequence = SegmentName.sequence(file) {
             sealed.ruins[sequence] = names.contains(SegmentName.index(sequence))
         }
-        damage.append(LogDamage(error: error, evidence: [], endsLog: false))
+        gaps.append(LogDamage(error: error, evidence: [], endsLog: false))
     }
 
     /// Where the entries of a segment are: from its index, or from the segment if there is none.
@@ -246,75 +247,5 @@ extension Recovery {
             names.removeAll { $0 == name }
         }
         return (scan.index, false)
-    }
-}
-
-extension Recovery.Sealed {
-    mutating func breaksOff() { isBroken = true }
-
-    /// A start can begin with the segment that begins after this entry, unless that was replaced.
-    mutating func mayBegin(after start: EntryID) {
-        guard isBroken, terms.term(at: start.index) == start.term else { return }
-        isBroken = false
-        breaks.isMadeAgain(through: start.index)
-    }
-
-    /// The next segment begins after an entry.
-    ///
-    /// With `anew` the log does: what is behind that entry in the segments before, or in its place, was replaced. `isThere`
-    /// says whether they have that entry, though they end in others that were replaced.
-    mutating func comes(to entry: EntryID, anew: Bool, isThere: Bool = true) {
-        let start = entry.index
-        // A segment between that is missing replaced the last entry.
-        let isOther = start == end && segments.last.map { $0.lastEntry != entry } ?? false
-        lacksNext = false
-        if start > end || (anew || isOther || !isThere) && endsInReplaced {
-            // The segment that would say so is missing, but entries at the end of the one before were
-            // replaced: it has to be made again as well.
-            while endsInReplaced, let last = segments.last {
-                segments.removeLast()
-                end = starts.removeLast()
-                ruins[last.sequence] = last.isIndexed
-            }
-            positions.leaveHole(after: end, through: start)
-            isBroken = true
-        } else {
-            positions.truncate(after: start)
-        }
-        end = start
-    }
-
-    /// The last entry of the segments so far is not the log's.
-    var endsInReplaced: Bool {
-        guard let last = segments.last?.lastEntry else { return false }
-        return terms.term(at: last.index) != last.term
-    }
-
-    mutating func add(
-        _ index: SegmentIndex,
-        after start: LogIndex,
-        capacity: Int,
-        isIndexed: Bool
-    ) {
-        starts.append(start)
-        if let first = index.spans.first {
-            // Entries that were not committed then have been replaced.
-            positions.truncate(after: first.first.previous)
-            positions.append(contentsOf: index.spans)
-        }
-        end = index.last.index
-        segments.append(
-            LogJournal.Segment(
-                sequence: index.sequence,
-                salt: index.salt,
-                capacity: capacity,
-                used: index.used,
-                lastBatch: index.lastBatch,
-                lastChecksum: index.lastChecksum,
-                lastEntry: index.last,
-                lastTime: index.time,
-                isIndexed: isIndexed
-            )
-        )
     }
 }
