@@ -57,7 +57,8 @@ package struct ReplicaNode: ~Copyable {
     /// This node's own removal.
     var departure = Departure()
     /// Where the leader should be.
-    var placement: Placement
+    var placement: LeaderPlacement
+    var electionTimers: ElectionTimers
     /// The switch to a new feature level.
     var activation: Activation
 
@@ -83,9 +84,8 @@ package struct ReplicaNode: ~Copyable {
     var scrubber: Scrubber
     var repairs = RecordRepairs()
     var copies = RecordCopies()
-    /// Requests for missing log entries, and the snapshots that peers download.
-    var pulling = Pulling()
-    var isLogIncomplete = false
+    var backfill = LogBackfill()
+    var offers = SnapshotOffers()
     var installer: SnapshotInstaller
 
     // MARK: Time
@@ -182,7 +182,8 @@ package struct ReplicaNode: ~Copyable {
         self.proposer = Proposer(configuration, at: now)
         self.reads = ReadTable(incarnation: configuration.incarnation)
         self.peers = PeerSet(raft, at: now)
-        self.placement = Placement(policy: PlacementPolicy(configuration.placement ?? .init()))
+        self.placement = LeaderPlacement(configuration)
+        self.electionTimers = ElectionTimers(configuration)
         self.activation = Activation(
             isFounder: log.lastIndex == .zero
                 && registry.map { $0.origin == .fresh || !$0.durable.isFormed } ?? true
@@ -480,7 +481,7 @@ package struct ReplicaNode: ~Copyable {
         keepInstalling(at: now)
         startAnewWithoutHelp(at: now)
         rebuildBeforeMemoryEnds(at: now)
-        watchOffers(at: now)
+        offers.expire(&store, at: now)
         watchBackups(at: now)
         let deferred = deferredReads
         deferredReads.removeAll()

@@ -146,7 +146,7 @@ extension ReplicaNode {
             output.disconnects.append(gone)
         }
         registry?.adopt(raft.committedMembership)
-        placement.policy.interrupt()
+        placement.forgetCandidate()
         let notice = IdentityNotice.membership(
             raft.membership,
             isCommitted: !raft.isMembershipPending

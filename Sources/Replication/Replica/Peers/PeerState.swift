@@ -123,7 +123,7 @@ package struct PeerState: Hashable, Sendable {
     }
 
     func freshReport(at now: Instant) -> RoundTripReport? {
-        reportedAt.advanced(by: Placement.recently) > now ? report : nil
+        reportedAt.advanced(by: Connectivity.freshness) > now ? report : nil
     }
 
     /// Whether it reports having heard from another node recently.

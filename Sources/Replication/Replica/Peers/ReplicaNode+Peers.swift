@@ -44,7 +44,7 @@ extension ReplicaNode {
         guard peers.connect(peer, at: now) else { return }
         raft.peerConnected(peer, at: now, into: &actions)
         settle(at: now)
-        pullFromNewcomer()
+        backfill.peerConnected()
         repairs.retry(with: peer, at: now)
         // Forwards on the old link may be lost.
         if raft.leader == peer {

@@ -92,3 +92,12 @@ extension RoundTrips {
         return best?.voter
     }
 }
+
+extension RoundTrips {
+    /// The longest that is known, in nanoseconds.
+    package var longest: UInt64 {
+        var longest: UInt64 = 0
+        for a in 0..<count { for b in 0..<a { longest = max(longest, between(a, b) ?? 0) } }
+        return longest
+    }
+}

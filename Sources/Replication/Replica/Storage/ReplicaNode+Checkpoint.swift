@@ -91,7 +91,7 @@ extension ReplicaNode {
 
     /// Has the journal remove what is past its time, as far as the newest checkpoint stands for it.
     mutating func removeOldLog() {
-        journal.removeSegments(before: logKeptFrom, through: oldestOffered)
+        journal.removeSegments(before: logKeptFrom, through: offers.oldestEntry)
     }
 
     /// The batch of `output.background` is done, or its first failing step has stopped it.

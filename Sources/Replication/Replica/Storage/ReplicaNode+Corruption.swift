@@ -160,7 +160,8 @@ extension ReplicaNode {
     }
 
     func hearsAll(_ peer: NodeID, _ others: [PeerSet.Voter], at now: Instant) -> Bool {
-        others.allSatisfy { $0.node == peer || hears(peer, $0.node, at: now) }
+        let links = connectivity(at: now)
+        return others.allSatisfy { $0.node == peer || links.hears(peer, $0.node) }
     }
 
     private func healthySuccessor(at now: Instant) -> NodeID? {
