@@ -24,13 +24,7 @@ final class MemberRegistry {
     /// For when this directory turns out to have lost its promises: its new name.
     private let fresh: DirectoryID
 
-    /// What is on the disk, and so may be said to others.
-    private(set) var durable: DirectoryIdentity
-    /// Something changed that has to be written; and what others need not hear of at once.
-    private var needsWrite = false
-    private(set) var isNoted = false
-    private var underWay: DirectoryIdentity?
-    private(set) var isWriting = false
+    private var writer: IdentityWriter
     /// While the cluster is not formed: what the members say they have on their disks.
     private var heard: [NodeID: [MemberTag]] = [:]
     /// Directories that knocked for a member that counts on another one.
@@ -46,7 +40,7 @@ final class MemberRegistry {
     /// Members whose directory changed: links to the old one have to go.
     private var replaced: [NodeID] = []
     /// Entries of this node's log that let directories in, and are not applied yet.
-    private var coming: [ComingAdmission] = []
+    private var coming = PendingReadmissions()
 
     init(
         file: IdentityFile,
@@ -60,10 +54,12 @@ final class MemberRegistry {
         self.mayForm = mayForm
         self.isLogEmpty = isLogEmpty
         self.fresh = fresh
-        durable = file.identity
+        writer = IdentityWriter(durable: file.identity)
     }
 
     var identity: DirectoryIdentity { file.identity }
+    var durable: DirectoryIdentity { writer.durable }
+    var isWriting: Bool { writer.isWriting }
     /// Asked with each message, for which the whole identity is too large to copy.
     func member(_ node: NodeID) -> MemberRecord? { file.identity.members.first { $0.node == node } }
     var node: NodeID { file.identity.node }
@@ -142,33 +138,16 @@ final class MemberRegistry {
         if let successor = successor(of: record) {
             return .beingReplaced(peer, by: successor)
         }
-        if greeting.starts < record.starts {
-            return .olderCopy(peer, starts: greeting.starts, known: record.starts)
-        }
-        if record.run != 0, run != record.run {
-            if isRunning { return .secondProcess(peer) }
-            // Each process counts one start: what this one has is from before the one that is known.
-            if greeting.starts == record.starts {
-                return .olderCopy(peer, starts: greeting.starts, known: record.starts)
-            }
-        }
-        // Who says that the cluster was never formed has promised nothing, or is a copy from before it did.
-        let isFromBefore =
-            identity.isFormed && !greeting.isFormed && record.promisedTerm > .zero
-        if greeting.isRepairing, !isFromBefore {
-            if identity.isFormed { record.promisedEntry = .zero }
-        } else if isFromBefore || greeting.term < record.promisedTerm
-            || greeting.lastEntry < record.promisedEntry
-                && (record.isBound(in: greeting.term) || isCommitted)
-        {
-            return .brokenPromise(
-                peer,
-                found: greeting.lastEntry,
-                term: greeting.term,
-                promised: record.promisedEntry,
-                promisedTerm: record.promisedTerm
-            )
-        }
+        let refusal = record.refusal(
+            of: greeting,
+            run: run,
+            isRunning: isRunning,
+            isCommitted: isCommitted,
+            isFormed: identity.isFormed
+        )
+        if let refusal { return refusal }
+        // A repairing node may have lost the entry, and does not vote until it has caught up.
+        if greeting.isRepairing, identity.isFormed { record.promisedEntry = .zero }
         strangers.remove(peer)
         knocks[peer] = nil
         // Whoever said that this node is not in was behind.
@@ -200,7 +179,7 @@ final class MemberRegistry {
         record.run = run
         guard identity[member: record.node] != record else { return }
         file.identity.set(record)
-        needsWrite = true
+        writer.schedule()
     }
 
     /// A peer that belongs to the cluster refused this node.
@@ -236,7 +215,7 @@ final class MemberRegistry {
             MemberRecord(node: node, directory: directory, admittedAt: .zero)
         ]
         file.identity.expect(members)
-        needsWrite = true
+        writer.schedule()
     }
 
     // MARK: Membership
@@ -288,7 +267,7 @@ final class MemberRegistry {
         if membership.removed.contains(node) { return removed() }
         guard membership[node] != nil else { return }
         file.identity.adopt(membership)
-        needsWrite = true
+        writer.schedule()
     }
 
     func removed() {
@@ -319,7 +298,7 @@ final class MemberRegistry {
             form(with: own.admittedAt == .zero ? tags : [])
             for tag in tags { take(tag) }
             if own.admittedAt > .zero { file.identity.repairingThrough = own.admittedAt }
-            needsWrite = true
+            writer.schedule()
             return
         }
         for tag in tags { admit(tag) }
@@ -349,7 +328,7 @@ final class MemberRegistry {
             record.run = known.run
         }
         file.identity.set(record)
-        needsWrite = true
+        writer.schedule()
     }
 
     /// The table that this directory got when it became a member already reflects earlier entries.
@@ -382,20 +361,16 @@ final class MemberRegistry {
     /// the entry is committed by a majority without that one; and a node that has the entry, but has not heard that it is
     /// committed, elects no leader with its help, who would lack what the successor has acknowledged since.
     private func successor(of record: MemberRecord) -> DirectoryID? {
-        coming.last { $0.replaces(record) && wasMember(at: $0.tag.admittedAt) }?.tag.directory
+        coming.successor(of: record, counts: wasMember)
     }
 
     /// Entries are appended to the log, of which the end may be cut before.
     ///
     /// - Returns: whether other directories may count now.
     func follow(_ entries: some Sequence<Entry>, after end: LogIndex?) -> Bool {
-        let before = coming.count
-        if let end { coming.removeAll { $0.tag.admittedAt > end } }
-        var isNews = coming.count != before
-        for entry in entries where entry.kind == .command {
-            guard let readmission = Command.readmission(in: entry.payload) else { continue }
-            let admission = ComingAdmission(readmission, at: entry.index)
-            coming.append(admission)
+        var isNews = end.map { coming.truncate(after: $0) } ?? false
+        for entry in entries {
+            guard let admission = coming.append(entry) else { continue }
             isNews = true
             guard let record = identity[member: admission.tag.node], record.node != node,
                 admission.replaces(record), wasMember(at: entry.index)
@@ -408,7 +383,7 @@ final class MemberRegistry {
     var isReadmissionPending: Bool { !coming.isEmpty }
 
     /// What entries through this one said is known by now.
-    func applied(through index: LogIndex) { coming.removeAll { $0.tag.admittedAt <= index } }
+    func applied(through index: LogIndex) { coming.applied(through: index) }
 
     // MARK: Forming
 
@@ -420,11 +395,11 @@ final class MemberRegistry {
     /// directory, so that no emptied one is ever taken for new.
     @discardableResult
     private func formIfAgreed() -> Bool {
-        guard isFounding, !needsWrite, !isWriting else { return false }
+        guard isFounding, writer.isIdle else { return false }
         let tags = tags
         guard members.allSatisfy({ $0 == node || heard[$0] == tags }) else { return false }
         form(with: tags)
-        needsWrite = true
+        writer.schedule()
         heard = [:]
         return true
     }
@@ -457,44 +432,27 @@ final class MemberRegistry {
 
     // MARK: Promises
 
-    /// A member is known to have reached this term, and to keep its log through this entry while the term lasts.
-    ///
-    /// In a later term a leader that lacks the entry may have it replaced, by entries of older terms at first. What is
-    /// committed nobody replaces, so that is kept in mind for good: a directory that was put back to before it, and has
-    /// come to a later term since, is found by it. `isCommitted` says whether the entry noted before is.
-    func note(
-        _ peer: NodeID,
-        term: Term,
-        entry: EntryID,
-        isCommitted: Bool
-    ) {
-        guard file.identity.isFormed, let before = member(peer), term >= before.promisedTerm else {
-            return
-        }
+    /// Notes a member's promise, as `MemberRecord.note` describes it.
+    func note(_ peer: NodeID, term: Term, entry: EntryID, isCommitted: Bool) {
+        guard file.identity.isFormed, let before = member(peer) else { return }
         var record = before
-        record.promisedTerm = term
-        if term > before.promisedTerm { record.isPromiseOfEarlierTerm = true }
-        let isOutlived = record.isPromiseOfEarlierTerm && !isCommitted
-        if entry > record.promisedEntry || entry > .zero && isOutlived {
-            record.promisedEntry = entry
-            record.isPromiseOfEarlierTerm = false
-        }
+        record.note(term: term, entry: entry, isCommitted: isCommitted)
         guard record != before else { return }
         file.identity.set(record)
-        isNoted = true
+        writer.scheduleLazily()
     }
 
     /// What was noted shall be on the disk soon.
-    func keepNotes() { if isNoted { needsWrite = true } }
+    func keepNotes() { writer.flush() }
 
     /// Writes the file again: both slots, one after the other.
-    func renew() { needsWrite = true }
+    func renew() { writer.schedule() }
 
     /// This node takes full part again.
     func repaired() {
         guard identity.repairingThrough != nil else { return }
         file.identity.repairingThrough = nil
-        needsWrite = true
+        writer.schedule()
     }
 
     // MARK: Feature level
@@ -503,7 +461,7 @@ final class MemberRegistry {
     func require(_ level: FeatureLevel) {
         guard level.number > file.identity.level else { return }
         file.identity.level = level.number
-        needsWrite = true
+        writer.schedule()
     }
 
     /// A level or a membership is not durable yet: nothing that builds on it may be stored.
@@ -518,49 +476,15 @@ final class MemberRegistry {
     func nextWrite() -> [DiskOperation]? {
         guard !isWriting else { return nil }
         if !awaitsBootstrap { formIfAgreed() }
-        guard needsWrite else { return nil }
-        needsWrite = false
-        isNoted = false
-        underWay = file.identity
-        isWriting = true
-        return file.write()
+        return writer.begin(&file)
     }
 
     /// What was handed out is durable.
     ///
     /// - Returns: whether others should hear of it.
     func written() -> Bool {
-        guard let written = underWay else { return false }
-        underWay = nil
-        isWriting = false
         let before = (tags, durable.isFormed, durable.membership?.index)
-        durable = written
+        writer.complete()
         return before != (tags, durable.isFormed, durable.membership?.index)
-    }
-}
-
-/// An entry of the log that lets a directory in, and is not applied yet.
-private struct ComingAdmission {
-    let tag: MemberTag
-    /// The one that it is to take the place of, if the command says so.
-    let replaced: DirectoryID?
-
-    init(_ readmission: Readmission, at index: LogIndex) {
-        tag = MemberTag(readmission, at: index)
-        replaced = readmission.replaces.map { DirectoryID(high: $0.high, low: $0.low) }
-    }
-
-    /// Whether another directory will stand for the member once the entry is applied, as the state machine has it.
-    func replaces(_ record: MemberRecord) -> Bool {
-        tag.node == record.node && tag.directory != record.directory
-            && tag.admittedAt > record.admittedAt
-            && (record.admittedAt == .zero || replaced == nil || replaced == record.directory)
-    }
-}
-
-extension MemberRecord {
-    /// Whether a directory in this term has to hold the promised entry, committed or not.
-    fileprivate func isBound(in term: Term) -> Bool {
-        term == promisedTerm && !isPromiseOfEarlierTerm
     }
 }
