@@ -26,10 +26,6 @@ final class HTTPServer: Connections {
         var handshakeFailures: UInt64 = 0
     }
 
-    /// Bytes of requests that may wait behind the one in flight.
-    private static let maxWaitingBytes = 256 * 1024
-    /// Unsent bytes at which a connection's next request has to wait.
-    private static let maxUnsentBytes = 64 * 1024
     /// Nanoseconds of an iteration for pipelined requests.
     private static let pipelineTime: UInt64 = 10_000_000
     /// Nanoseconds of an iteration for TLS handshakes, so that a burst of new clients does not delay the others.
@@ -37,8 +33,6 @@ final class HTTPServer: Connections {
     /// At the connection limit, a connection that was idle for this long is closed.
     private static let crowdedIdle = Duration.seconds(1)
     private static let crowdedPause = Duration.milliseconds(100)
-    /// How long the rest of a refused request is read and dropped.
-    private static let lingerTime = Duration.seconds(2)
 
     private(set) var counters = Counters()
     var maxConnections: Int
@@ -126,10 +120,7 @@ final class HTTPServer: Connections {
 
     /// Extends all timeouts by a time in which the process was stopped, and could not read what clients sent.
     func forgivePause(nanoseconds pause: UInt64) {
-        connections.forEach { connection in
-            connection.phaseSince = connection.phaseSince.advanced(nanoseconds: pause)
-            connection.blockedSince = connection.blockedSince?.advanced(nanoseconds: pause)
-        }
+        connections.forEach { $0.extendTimeouts(nanoseconds: pause) }
     }
 
     /// The context of a connection that closed with a request in flight.
@@ -143,10 +134,8 @@ final class HTTPServer: Connections {
         accept(atMost: Listener.backlog)
         acceptor = nil
         connections.forEach { connection in
-            if connection.pending == nil, !connection.isClosing { read(connection, sink) }
-            if connection.pending == nil, !connection.isClosing, connection.parser.phase == .idle {
-                closeWhenWritten(connection)
-            }
+            if connection.acceptsRequest { read(connection, sink) }
+            if connection.isBetweenRequests { closeWhenWritten(connection) }
         }
     }
 
@@ -203,12 +192,7 @@ final class HTTPServer: Connections {
         guard nextEvictionAt <= now else { return }
         nextEvictionAt = now.advanced(by: HTTPServer.crowdedPause)
         connections.forEach { connection in
-            guard connection.pending == nil, !connection.isClosing,
-                connection.stream.output.isEmpty,
-                !connection.isReady, connection.phase == .idle || connection.phase == .head,
-                connection.phaseSince.advanced(by: HTTPServer.crowdedIdle) <= now
-            else { return }
-            close(connection)
+            if connection.isIdle(for: HTTPServer.crowdedIdle, at: now) { close(connection) }
         }
     }
 
@@ -261,7 +245,7 @@ final class HTTPServer: Connections {
 
     private func handle(_ event: Poller.Event, on connection: HTTPConnection, _ sink: Sink) {
         if event.isReadable {
-            if connection.lingers {
+            if connection.discardsInput {
                 switch connection.stream.read(into: &readBuffer) {
                 case .bytes, .wouldBlock: break
                 case .closed, .failed: close(connection)
@@ -280,8 +264,7 @@ final class HTTPServer: Connections {
         switch connection.stream.read(into: &readBuffer) {
         case .bytes(let count):
             counters.bytesReceived += UInt64(count)
-            guard connection.streamFraming == nil else { return }
-            connection.parser.feed(readBuffer[..<count])
+            guard connection.receive(readBuffer[..<count]) else { return }
             parse(connection, sink)
             watchInput(connection)
         case .wouldBlock: break
@@ -291,8 +274,7 @@ final class HTTPServer: Connections {
             failHandshake(connection, connection.stream.describeFailure(of: "read", code: code))
         case .closed:
             // The client may have closed its side only: its requests are still answered.
-            connection.inputHasEnded = true
-            if connection.isWatched { woken.append(connection.context) }
+            if connection.endInput() { woken.append(connection.context) }
             watchInput(connection)
             parse(connection, sink)
         case .failed: close(connection)
@@ -320,17 +302,8 @@ final class HTTPServer: Connections {
         )
     }
 
-    /// Reads from a client unless too many of its bytes are waiting.
     private func watchInput(_ connection: HTTPConnection) {
-        let isEnough =
-            !connection.awaitsMore
-            && connection.parser.bufferedByteCount > HTTPServer.maxWaitingBytes
-        setReading(
-            !connection.inputHasEnded
-                && (connection.lingers
-                    || !connection.isClosing && !connection.isThrottled && !isEnough),
-            connection
-        )
+        setReading(connection.wantsInput, connection)
     }
 
     private func setReading(_ isOn: Bool, _ connection: HTTPConnection) {
@@ -344,43 +317,19 @@ final class HTTPServer: Connections {
 
     /// Delivers one request, unless one is in flight; those behind it wait for `servePipelined`.
     private func parse(_ connection: HTTPConnection, _ sink: Sink) {
-        while connection.pending == nil, !connection.isClosing {
-            guard connection.stream.output.count < HTTPServer.maxUnsentBytes else {
-                connection.isThrottled = true
-                return watchInput(connection)
-            }
-            switch connection.parser.next() {
+        while connection.acceptsRequest {
+            guard connection.admitsNextRequest() else { return watchInput(connection) }
+            switch connection.nextRequest(at: now) {
             case .needsMore:
-                connection.awaitsMore = true
-                notePhase(connection)
                 if connection.inputHasEnded { closeWhenWritten(connection) }
                 return
             case .sendContinue:
                 connection.stream.output.bytes.append(contentsOf: ResponseSerializer.continueBytes)
                 markDirty(connection)
-            case .request(let request):
-                // The next request has its own timeout, even if part of it is here already.
-                connection.phase = .idle
-                connection.awaitsMore = false
-                connection.pending = (request.method == .head, request.keepsAlive)
-                return sink(connection.context, .request(request))
-            case .failed(let error): reject(.malformed(error), connection, sink)
+            case .request(let request): return sink(connection.context, .request(request))
+            case .failed(let error): sink(connection.context, .malformed(error))
             }
         }
-    }
-
-    private func reject(_ input: Input, _ connection: HTTPConnection, _ sink: Sink) {
-        connection.lingers = true
-        connection.pending = (isHead: false, keepsAlive: false)
-        sink(connection.context, input)
-    }
-
-    private func notePhase(_ connection: HTTPConnection) {
-        let phase = connection.parser.phase
-        // Staying in `idle` after a response restarts the idle timeout.
-        guard phase != connection.phase || phase == .idle else { return }
-        connection.phase = phase
-        connection.phaseSince = now
     }
 
     /// Delivers requests that waited behind an answered one, oldest first.
@@ -394,21 +343,17 @@ final class HTTPServer: Connections {
             let connection = ready[index]
             served += 1
             guard !connection.isClosing else { continue }
-            connection.isReady = false
-            if connection.parser.bufferedByteCount > 0 || connection.inputHasEnded {
-                parse(connection, sink)
-            }
+            connection.leave(.ready)
+            if connection.hasBufferedInput { parse(connection, sink) }
             if !connection.isClosing { watchInput(connection) }
-            notePhase(connection)
+            connection.notePhase(at: now)
             if Clock.monotonic() >= end { break }
         }
         ready.removeFirst(served)
     }
 
     private func markReady(_ connection: HTTPConnection) {
-        guard !connection.isReady else { return }
-        connection.isReady = true
-        ready.append(connection)
+        if connection.enter(.ready) { ready.append(connection) }
     }
 
     // MARK: Writing
@@ -416,23 +361,16 @@ final class HTTPServer: Connections {
     /// Queues the response to the request in flight; it is dropped if the connection has closed.
     func respond(to context: UInt64, _ response: Response, isCacheable: Bool) {
         guard let connection = connections.find(context) else { return }
-        guard let pending = connection.pending.take() else {
-            fatalError("invariant broken: a response without a request")
-        }
-        connection.isWatched = false
-        let isLast = connection.inputHasEnded && connection.parser.bufferedByteCount == 0
-        let keepsAlive = pending.keepsAlive && !connection.isClosing && !isLast && offersKeepAlive
-        let lines = isCacheable ? lastLines.cacheable : lastLines.other
+        let framing = connection.finishRequest(offersKeepAlive: offersKeepAlive, at: now)
         write(
             response,
-            lines,
-            keepsAlive: keepsAlive,
-            isHead: pending.isHead,
+            isCacheable ? lastLines.cacheable : lastLines.other,
+            keepsAlive: framing.keepsAlive,
+            isHead: framing.isHead,
             to: connection.stream
         )
         markDirty(connection)
-        connection.phaseSince = now
-        if keepsAlive { markReady(connection) } else { connection.isClosing = true }
+        if framing.keepsAlive { markReady(connection) }
     }
 
     private func write(
@@ -453,15 +391,13 @@ final class HTTPServer: Connections {
     }
 
     private func markDirty(_ connection: HTTPConnection) {
-        guard !connection.isDirty else { return }
-        connection.isDirty = true
-        dirty.append(connection)
+        if connection.enter(.dirty) { dirty.append(connection) }
     }
 
     /// Writes all queued output, with one system call for each connection.
     func flush() {
         for connection in dirty {
-            connection.isDirty = false
+            connection.leave(.dirty)
             // It closed since it was marked, and is no longer in the poller.
             guard connections.find(connection.context) != nil else { continue }
             let (sent, stop) = connection.stream.flush()
@@ -469,7 +405,7 @@ final class HTTPServer: Connections {
             switch stop {
             case nil: didFlush(connection)
             case .wouldBlock:
-                if connection.blockedSince == nil || sent > 0 { connection.blockedSince = now }
+                connection.block(hasSent: sent > 0, at: now)
                 // Nobody reads what comes after the last request.
                 if connection.isClosing { watchInput(connection) }
             default: close(connection)
@@ -479,18 +415,14 @@ final class HTTPServer: Connections {
     }
 
     private func didFlush(_ connection: HTTPConnection) {
-        if connection.streamFraming != nil, connection.blockedSince != nil {
-            woken.append(connection.context)
-        }
-        connection.blockedSince = nil
-        if connection.isClosing, connection.pending == nil {
-            guard connection.lingers else { return close(connection) }
+        switch connection.flushed(at: now) {
+        case .nothing: break
+        case .close: close(connection)
+        case .linger:
             connection.stream.finishWriting()
-            connection.phaseSince = now
             setReading(true, connection)
-        } else if connection.isThrottled {
-            connection.isThrottled = false
-            markReady(connection)
+        case .serveNext: markReady(connection)
+        case .wakeStream: woken.append(connection.context)
         }
     }
 
@@ -499,7 +431,7 @@ final class HTTPServer: Connections {
     /// Makes `nextWoken` report when the client stops sending, before the request in flight is answered.
     func watch(_ context: UInt64) {
         guard let connection = connections.find(context) else { return }
-        connection.isWatched = true
+        connection.watch()
         if connection.inputHasEnded { woken.append(context) }
     }
 
@@ -518,27 +450,19 @@ final class HTTPServer: Connections {
     ///
     /// This is the whole response to HEAD.
     func beginStream(to context: UInt64, headers: [(String, String)]) {
-        guard let connection = connections.find(context), let pending = connection.pending else {
-            return
-        }
-        // Many clients buffer a body that has no chunks. HTTP/1.0 lacks them, and by default keeps no connection alive.
-        let isChunked = pending.keepsAlive && !pending.isHead
-        connection.streamFraming = isChunked ? .chunked : .untilClose
+        guard let connection = connections.find(context), connection.beginStream() else { return }
         var head = "HTTP/1.1 200 OK\r\nDate: \(date.text)\r\nConnection: close\r\n"
-        if isChunked { head += "Transfer-Encoding: chunked\r\n" }
+        if connection.isChunked { head += "Transfer-Encoding: chunked\r\n" }
         for (name, value) in headers { head += "\(name): \(value)\r\n" }
         head += "Verdict-Node: \(nodeHeader)\r\n\r\n"
         connection.stream.output.bytes.append(contentsOf: head.utf8)
         markDirty(connection)
-        guard pending.isHead else { return }
-        connection.pending = nil
-        closeWhenWritten(connection)
     }
 
     /// Queues a part of a stream's body; an empty part ends a chunked body.
     func write(_ bytes: [UInt8], toStream context: UInt64) {
         guard let connection = connections.find(context) else { return }
-        let (stream, isChunked) = (connection.stream, connection.streamFraming == .chunked)
+        let (stream, isChunked) = (connection.stream, connection.isChunked)
         if isChunked {
             stream.output.bytes.append(contentsOf: "\(String(bytes.count, radix: 16))\r\n".utf8)
         }
@@ -552,21 +476,20 @@ final class HTTPServer: Connections {
         guard let connection = connections.find(context) else { return }
         write([], toStream: context)
         counters.bytesSent += UInt64(connection.stream.flush().sent)
-        connection.pending = nil
+        connection.beginClosing()
         close(connection)
     }
 
     // MARK: Closing
 
     private func closeWhenWritten(_ connection: HTTPConnection) {
-        connection.isClosing = true
+        connection.beginClosing()
         markDirty(connection)
     }
 
     private func close(_ connection: HTTPConnection) {
-        if connection.pending.take() != nil { abandoned.append(connection.context) }
-        connection.stream.close()
-        connection.isClosing = true
+        if connection.hasRequestInFlight { abandoned.append(connection.context) }
+        connection.close()
         connections.remove(connection)
     }
 
@@ -579,21 +502,13 @@ final class HTTPServer: Connections {
     }
 
     private func checkTimeout(_ connection: HTTPConnection, _ sink: Sink) {
-        func isOver(_ limit: Duration) -> Bool { connection.phaseSince.advanced(by: limit) <= now }
-        if connection.stream.isHandshaking {
-            if isOver(timers.httpHead) { failHandshake(connection, "timed out", isTimeout: true) }
-        } else if let since = connection.blockedSince {
-            if since.advanced(by: min(timers.httpIdle, .seconds(60))) <= now { close(connection) }
-        } else if connection.pending != nil {
-            return
-        } else if connection.isClosing {
-            if isOver(HTTPServer.lingerTime) { close(connection) }
-        } else if !connection.isReady {
-            switch connection.phase {
-            case .idle, .closed: if isOver(timers.httpIdle) { close(connection) }
-            case .head: if isOver(timers.httpHead) { reject(.timedOut, connection, sink) }
-            case .body: if isOver(timers.httpBody) { reject(.timedOut, connection, sink) }
-            }
+        switch connection.timeout(timers, at: now) {
+        case nil: break
+        case .handshake: failHandshake(connection, "timed out", isTimeout: true)
+        case .connection: close(connection)
+        case .request:
+            connection.reject()
+            sink(connection.context, .timedOut)
         }
     }
 }
