@@ -39,7 +39,7 @@ let unoptimized: [SwiftSetting] = [
     .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
 ]
 
-/// For test equipment and clients: unoptimised code is twice as large, and `cluster/package` limits the binary's size.
+/// For clients: unoptimised code is twice as large, and `cluster/package` limits the binary's size.
 let small: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 /// The folders of `Sources` and `Tests`; only tests are end-to-end.
@@ -149,7 +149,7 @@ let node: [Target] = [
         ["Configuration", "Raft", "Verification", "HTTP", "Text"],
         flags: inlinable + unchecked
     ),
-    module("Findings", in: .node, flags: []),
+    module("Findings", in: .node, flags: unoptimized),
     module(
         "Requests",
         in: .node,
@@ -259,7 +259,7 @@ let testbed: [Target] = [
         in: .testbed,
         [
             "Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store", "Digest",
-            "Outbound",
+            "Outbound", "Providers",
         ],
         flags: unchecked
     ),
@@ -276,7 +276,7 @@ let testbed: [Target] = [
         ["CLI", "Client", "Simulator", "Explorer"],
         flags: unoptimized
     ),
-    module("Chaos", in: .testbed, flags: small),
+    module("Chaos", in: .testbed, flags: unoptimized),
     module(
         "Harness",
         in: .testbed,
@@ -293,7 +293,7 @@ let testbed: [Target] = [
             "Harness", "CLI", "CallPlayback", "Client", "Chaos", "Verification", "Digest", "HTTP",
             "Providers", "Reactor",
         ],
-        flags: small
+        flags: unoptimized
     ),
     module(
         "Benchmarks",
@@ -312,7 +312,7 @@ let testbed: [Target] = [
             "CLI", "CallPlayback", "Client", "Configuration", "Chaos", "Verification", "Providers",
             "Reactor",
         ],
-        flags: []
+        flags: unoptimized
     ),
 ]
 
@@ -345,7 +345,11 @@ let main: [Target] = [
             // Makes its object name the libraries that the static Foundation needs.
             .unsafeFlags(["-static-stdlib"], .when(configuration: .release))
         ],
-        linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))]
+        linkerSettings: [
+            .unsafeFlags(["-static-stdlib"], .when(configuration: .release)),
+            // Nothing looks a symbol up by name, and the exported names would survive `strip`.
+            .unsafeFlags(["-Xlinker", "--no-export-dynamic"], .when(configuration: .release)),
+        ]
     ),
 ]
 
@@ -419,7 +423,7 @@ let testTargets: [Target] = [
     tests(
         of: "Outbound",
         in: .node,
-        ["Outbound", "Raft", "Replica", "Requests", "Verification", "TestSupport"]
+        ["Outbound", "Providers", "Raft", "Replica", "Requests", "Verification", "TestSupport"]
     ),
     tests(of: "TLS", in: .runtime, ["TLS"]),
     tests(of: "Reactor", in: .runtime, ["Reactor", "CLinux", "Journal", "Raft"]),

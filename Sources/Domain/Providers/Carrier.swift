@@ -24,7 +24,7 @@ package struct CarrierResult: Hashable, Sendable {
         case placed(call: String?)
         /// It certainly made no call, and another carrier may.
         case declined
-        /// The destination is invalid or blocked.
+        /// The destination is invalid or blocked; another carrier would only bypass that.
         case blocked
         case unknown
     }

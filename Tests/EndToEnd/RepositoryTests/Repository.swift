@@ -86,7 +86,7 @@ enum Repository {
     /// Files that people read.
     static func documents() throws -> [File] {
         try files(under: "README.md") + files(under: "Sources/README.md")
-            + files(under: "docs", withExtension: "md")
+            + files(under: "Tests/README.md") + files(under: "docs", withExtension: "md")
     }
 
     /// Every text file of the repository.

@@ -1,4 +1,5 @@
 import Outbound
+import Providers
 import Raft
 import Testing
 import Verification
@@ -10,7 +11,7 @@ struct CarrierHealthTests {
     private var now = Instant(nanoseconds: 0)
 
     private mutating func dial(
-        _ outcome: DialDispatcher.Outcome = .placed(call: nil),
+        _ outcome: CarrierResult.Kind = .placed(call: nil),
         _ progress: CallResult = .unknown,
         times: Int = 1,
         isSameNumber: Bool = false
@@ -27,9 +28,9 @@ struct CarrierHealthTests {
 
     @Test(
         "it opens after three failures in a row, probes once in 30 s, and closes after a success",
-        arguments: [DialDispatcher.Outcome.declined, .unknown, .placed(call: nil)]
+        arguments: [CarrierResult.Kind.declined, .unknown, .placed(call: nil)]
     )
-    mutating func cycle(failure: DialDispatcher.Outcome) throws {
+    mutating func cycle(failure: CarrierResult.Kind) throws {
         try dial(failure, .failed, times: 2)
         try dial(.placed(call: nil), .answered)
         try dial(failure, .failed, times: 2)
@@ -48,9 +49,9 @@ struct CarrierHealthTests {
 
     @Test(
         "one dead number does not open it",
-        arguments: [DialDispatcher.Outcome.declined, .placed(call: nil)]
+        arguments: [CarrierResult.Kind.declined, .placed(call: nil)]
     )
-    mutating func deadNumber(outcome: DialDispatcher.Outcome) throws {
+    mutating func deadNumber(outcome: CarrierResult.Kind) throws {
         try dial(outcome, .failed, times: 9, isSameNumber: true)
         #expect(health.status == .working)
     }

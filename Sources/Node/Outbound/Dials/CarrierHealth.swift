@@ -1,3 +1,4 @@
+package import Providers
 package import Raft
 package import Verification
 
@@ -66,7 +67,7 @@ package struct CarrierHealth {
         if now >= nextProbeAt { nextProbeAt = now.advanced(by: Self.probeInterval) }
     }
 
-    package mutating func record(_ outcome: DialDispatcher.Outcome, of call: Call) {
+    package mutating func record(_ outcome: CarrierResult.Kind, of call: Call) {
         switch outcome {
         case .placed:
             failedRequests.numbers = []

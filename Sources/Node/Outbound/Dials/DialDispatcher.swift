@@ -1,3 +1,4 @@
+package import Providers
 package import Raft
 package import Replica
 package import Verification
@@ -31,15 +32,6 @@ package struct DialDispatcher {
         fileprivate let isFirstTry: Bool
         /// When it could be tried again, and when it would be too late for that.
         fileprivate let retry: (at: Instant, by: Instant)
-    }
-
-    package enum Outcome: Hashable, Sendable {
-        case placed(call: String?)
-        /// The carrier certainly made no call, and another one may.
-        case declined
-        /// The destination is invalid or blocked; another carrier would only bypass that.
-        case blocked
-        case unknown
     }
 
     /// Why a request has placed no call, where that may pass.
@@ -415,7 +407,7 @@ package struct DialDispatcher {
     @discardableResult
     package mutating func finish(
         _ id: UInt64,
-        _ outcome: Outcome,
+        _ outcome: CarrierResult.Kind,
         after obstacle: Obstacle? = nil,
         detail: String,
         _ machine: borrowing StateMachine,

@@ -342,15 +342,21 @@ package final class Dialer {
         _ machine: borrowing StateMachine,
         at now: Instant
     ) {
-        let (outcome, status): (DialDispatcher.Outcome, Dial.Status) =
+        let status: Dial.Status =
             switch result.kind {
-            case .placed(let call): (.placed(call: call), .placed)
-            case .declined: (.declined, .refused)
-            case .blocked: (.blocked, .refused)
-            case .unknown: (.unknown, .unknown)
+            case .placed: .placed
+            case .declined, .blocked: .refused
+            case .unknown: .unknown
             }
         guard
-            dispatcher.finish(id, outcome, after: obstacle, detail: result.detail, machine, at: now)
+            dispatcher.finish(
+                id,
+                result.kind,
+                after: obstacle,
+                detail: result.detail,
+                machine,
+                at: now
+            )
                 != nil
         else { return }
         counts[slots[slot].settings.name, default: [:]][status, default: 0] += 1

@@ -1,4 +1,5 @@
 internal import Outbound
+import Providers
 internal import Raft
 internal import Verification
 
@@ -7,7 +8,7 @@ struct DialOracle {
     private struct Received {
         let dial: UInt8
         let carrier: String
-        let outcome: DialDispatcher.Outcome
+        let outcome: CarrierResult.Kind
     }
 
     /// For a sender that has died, with retries of the commands.
@@ -21,7 +22,7 @@ struct DialOracle {
     mutating func check(
         _ order: DialDispatcher.Order,
         from host: Host,
-        _ outcome: DialDispatcher.Outcome,
+        _ outcome: CarrierResult.Kind,
         _ model: DomainModel
     ) -> String? {
         let (id, number) = (order.pending.attempt, order.pending.dial.number)

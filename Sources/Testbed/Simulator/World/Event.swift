@@ -1,5 +1,6 @@
 internal import Journal
 internal import Outbound
+import Providers
 internal import Replica
 internal import Requests
 internal import Verification
@@ -62,7 +63,7 @@ enum Event {
     case operateMembers
     indirect case dialPost(node: Int, AttemptID, DialPost)
     /// A carrier's response reaches the process that sent the request, or that times out.
-    indirect case dialEnded(node: Int, run: Int, id: UInt64, DialDispatcher.Outcome)
+    indirect case dialEnded(node: Int, run: Int, id: UInt64, CarrierResult.Kind)
     indirect case connectEnded(node: Int, run: Int, Connect)
     indirect case pinPost(node: Int, PINPost)
     /// The checker's result or a timer, for a post that waits.

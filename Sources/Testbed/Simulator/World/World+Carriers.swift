@@ -1,4 +1,5 @@
 internal import Outbound
+import Providers
 internal import Raft
 internal import Replica
 internal import Verification
@@ -58,7 +59,7 @@ extension World {
         }
         calls.rang(id)
         let call = "CD-\(id)-\(dial)"
-        let outcome: DialDispatcher.Outcome =
+        let outcome: CarrierResult.Kind =
             switch telephony.random.below(plan.regions == nil ? 100 : 40) {
             case ..<30: .placed(call: call)
             case ..<40: .placed(call: nil)
@@ -90,7 +91,7 @@ extension World {
         if telephony.random.chance(percent: ringsPercent) { ring(call, of: id, dial: dial) }
     }
 
-    func dialEnded(_ node: Int, run: Int, id: UInt64, _ outcome: DialDispatcher.Outcome) {
+    func dialEnded(_ node: Int, run: Int, id: UInt64, _ outcome: CarrierResult.Kind) {
         guard let process = hosts[node].process, process.run == run else { return }
         process.dialer.finish(
             id,

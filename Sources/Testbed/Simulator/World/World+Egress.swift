@@ -1,4 +1,5 @@
 internal import Outbound
+import Providers
 internal import Raft
 internal import Replica
 internal import Verification
