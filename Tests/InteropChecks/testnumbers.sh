@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the script of docs/build/test-your-backend.md on free ports, and compares its outcomes with the page's table.
 source Tests/InteropChecks/common.bash
-need python3
+need python3 curl
 
 page=$PWD/docs/build/test-your-backend.md
 port=$(PYTHONPATH=Tests/InteropChecks/lib python3 -c 'import cluster; print(cluster.free_base_port())')
@@ -9,12 +9,15 @@ work=$(mktemp -d)
 trap 'tail -n 20 "$work"/*.log || true; rm -rf "$work"' EXIT
 cd "$work"
 ln -s "$VERDICT_BINARY" verdict
-awk '/^```/ { inside = $0 == "```sh"; next } inside' "$page" | sed -E "s/(--base-port) [0-9]+/\1 $port/" >page.sh
+awk '/^```/ { inside = $0 == "```sh"; next } inside' "$page" |
+    sed -E "s/(--base-port) [0-9]+/\1 $port/; s/:8301/:$((port + 1))/" >page.sh
 PATH=$work:$PATH timeout 180 bash page.sh >page.log
 
 expected=$(awk -F '`' '/^\| `\+/ { print "test_" substr($2, length($2)), $4, $6 }' "$page")
 [ -n "$expected" ]
 same "$(awk '/^[0-9]/ { print $5, $3, $6 }' page.log | sort)" "$expected"
+# The page of the `speak` flow has let the person in.
+grep '"attempt":"test_page".*"call_verified":true' page.log
 # A cluster that stayed would answer the next run without a call.
 [ ! -e .verdict ]
 
@@ -28,6 +31,16 @@ same "$(awk '/^[0-9]/ { print $5, $3, $6 }' page.log | sort)" "$expected"
     ./verdict attempt open unchecked --flow pin --subject ann --expires-in 15 --dial +15005550205
     same "$(timeout 60 ./verdict feed --follow --limit 1 | awk '/^[0-9]/ { print $3 }')" expired
 
+    # A backend that always dials takes the spoken code from the phone's output.
+    kill $! && { wait $! || true; }
+    ./verdict phone --keys 1 >spoken.log 2>&1 &
+    eventually grep -qs 'Waiting for calls' spoken.log
+    ./verdict attempt open spoken --flow otp --dial +12025550101
+    eventually grep -q 'Your code is' spoken.log
+    code=$(grep -om1 'Your code is [0-9, ]*' spoken.log | tr -dc 0-9)
+    curl -sS "127.0.0.1:$((port + 1))/v1/attempts/spoken/callbacks" -d event=digits -d "digits=$code" \
+        -H "Authorization: Bearer $(./verdict local token ingest)" -H 'Idempotency-Key: 1' | grep '"call_verified":true'
+
     # The account's "4, 5" is not the drawn digits, and each command shows the guessed amount.
     flow='wire: {kind: "approve", drawn_digits: 2, prompt: "Enter {drawn_digits} to pay {amount} to {account}.",'
     sed -i "s/^  flows: {/& $flow variables: {amount: 'money', account: 'characters'}},/" .verdict/node-1.json5
@@ -39,5 +52,5 @@ same "$(awk '/^[0-9]/ { print $5, $3, $6 }' page.log | sort)" "$expected"
         ./verdict flow preview wire --config .verdict/node-1.json5 "${values[@]}"
     } >wire.log 2>&1
     same "$(grep -c 'thousands were assumed' wire.log)" 3
-    same "$(timeout 60 ./verdict feed --follow --limit 3 | awk '$5 == "wire" { print $3 }')" verified
+    same "$(timeout 60 ./verdict feed --follow --limit 4 | awk '$5 == "wire" { print $3 }')" verified
 )
