@@ -56,8 +56,8 @@ class Check:
             connection.request("POST", "/hooks/verdict", body, headers)
             return connection.getresponse().status
 
-    def post_signed(self, attempt: str, secret: str) -> int:
-        body, now = json.dumps({"data": {"attempt": attempt, "state": "verified"}}), datetime.now(timezone.utc)
+    def post_signed(self, attempt: str, secret: str, flow: str = "app", kind: str = "attempt.verified") -> int:
+        body, now = json.dumps({"type": kind, "data": {"attempt": attempt, "flow": flow}}), datetime.now(timezone.utc)
         headers = {"webhook-id": f"msg_{attempt}", "webhook-timestamp": str(int(now.timestamp()))}
         return self.post(body, headers | {"webhook-signature": Webhook(secret).sign(headers["webhook-id"], now, body)})
 
@@ -82,7 +82,7 @@ class Check:
             attempt = f"va_{len(self.decided)}"
             self.send("PUT", f"/v1/attempts/{attempt}", {"flow": "app"})
             self.send("POST", f"/v1/attempts/{attempt}/callbacks", {"event": "outcome", "outcome": state})
-            self.decided.append((attempt, state))
+            self.decided.append((attempt, "approved" if state == "verified" else "reported"))
 
     def execute(self, statement: str) -> list[Any]:
         with contextlib.closing(sqlite3.connect("receiver.db", timeout=30)) as db, db:
@@ -93,7 +93,7 @@ class Check:
         return Path("receiver.log").read_text().count('" 204 ')
 
     def assert_stored_once(self) -> None:
-        stored = self.execute("SELECT attempt, state FROM outcomes")
+        stored = self.execute("SELECT attempt, result FROM outcomes")
         assert sorted(stored) == sorted(self.decided), stored
         assert len(self.execute("SELECT id FROM processed")) == len(self.decided)
 
@@ -125,6 +125,8 @@ class Check:
         self.replay()
 
         assert self.post_signed("own", new_webhook_secret()) == 401
+        assert self.post_signed("test", self.secret, flow="verdict:carrier-test") == 204
+        assert self.post_signed("other", self.secret, kind="other.event") == 204
         self.assert_stored_once()
 
         # Work that fails must not leave its ID behind, or the retry would be ignored.
@@ -133,7 +135,7 @@ class Check:
         self.assert_stored_once()
         self.execute("DROP TRIGGER failing")
         assert self.post_signed("own", self.secret) == 204
-        self.decided.append(("own", "verified"))
+        self.decided.append(("own", "approved"))
         self.assert_stored_once()
         print(f"{len(self.decided)} outcomes stored once, from {self.accepted()} deliveries")
 
