@@ -149,7 +149,7 @@ let node: [Target] = [
         ["Configuration", "Raft", "Verification", "HTTP", "Text"],
         flags: inlinable + unchecked
     ),
-    module("Findings", in: .node, flags: unoptimized),
+    module("Findings", in: .node, flags: []),
     module(
         "Requests",
         in: .node,
@@ -347,7 +347,7 @@ let main: [Target] = [
         ],
         linkerSettings: [
             .unsafeFlags(["-static-stdlib"], .when(configuration: .release)),
-            // Nothing looks a symbol up by name, and the exported names would survive `strip`.
+            // Exported names would survive `strip`. A backtrace takes its names from the unstripped binary.
             .unsafeFlags(["-Xlinker", "--no-export-dynamic"], .when(configuration: .release)),
         ]
     ),
