@@ -75,19 +75,19 @@ struct LogOpener {
     /// Adds the segments that the checkpoint covers, and writes the term and the vote to both their copies.
     consuming func open(on disk: inout some Disk) throws(JournalError) -> Recovered {
         let scanner = SealedScanner(directory, without: removedFiles, checkpoint)
-        var (sealed, gaps) = try scanner.scan(before: log, on: &disk)
+        var (sealed, damage) = try scanner.scan(before: log, on: &disk)
         sealed.breaks.beginsAnew(after: log.lastResetAfter)
         do {
             try setAsideEmptyRuins(of: &sealed, on: &disk)
             if log.segments.isEmpty, !resetsLog { try continueInLast(of: &sealed, on: &disk) }
         } catch { throw .disk(error) }
         try verifyIndexes(on: &disk)
-        gaps.insert(contentsOf: [corruption].compactMap(\.self), at: 0)
+        damage.insert(contentsOf: [corruption].compactMap(\.self), at: 0)
         let recovered = recoveredLog
         do {
             let promise = try renewPromise(hasSealedSegments: !sealed.segments.isEmpty, on: &disk)
             let journal = try startJournal(sealed, promise, on: &disk)
-            return Recovered(log: recovered, tornTail: tornTail, damage: gaps, journal: journal)
+            return Recovered(log: recovered, tornTail: tornTail, damage: damage, journal: journal)
         } catch { throw .disk(error) }
     }
 
@@ -176,7 +176,8 @@ struct LogOpener {
             log.segments.isEmpty && directory.promise.newest == nil && hardState == HardState()
         if isNewDirectory { return Promise() }
         var first = nextPromise
-        // The mark of a restored log says that no earlier entry is missing, which ends when all of it is lost.
+        // A restore sets `firstSegment` to 2, so that the entries before the backup do not count as missing. Once
+        // the whole restored log is lost, they do.
         if resetsLog, first.firstSegment == 2, log.segments.isEmpty, !hasSealedSegments {
             first.firstSegment = 1
         }

@@ -54,7 +54,8 @@ struct LogEvidence {
 enum RecoveryDecision {
     /// Keep the log, and zero a torn write at its end.
     ///
-    /// No torn write was ever acknowledged, so the node votes as usual.
+    /// A torn write was never acknowledged, so the node votes as usual. Corruption of the very last batch looks the
+    /// same; peers that remember its acknowledgement then refuse the node.
     case resume(truncating: TornTail?)
     /// Continue the log after the checkpoint's entry.
     ///

@@ -2,8 +2,8 @@ import Raft
 
 /// Finds the entries in the segments that the checkpoint covers, from their headers and indexes.
 ///
-/// A missing or corrupt segment among them endangers nothing that was decided. It leaves a gap, which the running
-/// node fills from its peers.
+/// A missing or corrupt segment among them endangers nothing that was decided. It leaves a gap in the entries'
+/// positions, which the running node fills if it has peers. Only a corrupt one is also reported as damage.
 struct SealedScanner {
     private let directory: LogDirectory
     private let checkpoint: LogCheckpoint
@@ -11,7 +11,7 @@ struct SealedScanner {
     private let removedFiles: Set<String>
     /// The directory's files, without the corrupt indexes that this scan has removed.
     private var names: [String]
-    private var gaps: [LogDamage] = []
+    private var damage: [LogDamage] = []
 
     private var files: [String] { directory.segmentFiles }
 
@@ -25,12 +25,12 @@ struct SealedScanner {
 
     /// Returns the segments before `log`, with the positions of all entries, and the corruption among them.
     consuming func scan(before log: ScannedLog, on disk: inout some Disk)
-        throws(JournalError) -> (sealed: SealedSegments, gaps: [LogDamage])
+        throws(JournalError) -> (sealed: SealedSegments, damage: [LogDamage])
     {
         var sealed = SealedSegments(terms: TermRuns(checkpoint.terms))
         guard log.firstFile > 0 || log.replay.base.index > .zero else {
             sealed.positions = log.replay.positions
-            return (sealed, gaps)
+            return (sealed, damage)
         }
         var isFirst = true
         var next = try sealedHeader(at: 0, &disk)
@@ -90,7 +90,7 @@ struct SealedScanner {
         }
         sealed.mayBegin(after: log.replay.base)
         sealed.positions.append(contentsOf: log.replay.positions)
-        return (sealed, gaps)
+        return (sealed, damage)
     }
 
     /// The next segment is the one with this header.
@@ -211,7 +211,7 @@ struct SealedScanner {
         if let sequence = SegmentName.sequence(file) {
             sealed.ruins[sequence] = names.contains(SegmentName.index(sequence))
         }
-        gaps.append(LogDamage(error: error, evidence: [], endsLog: false))
+        damage.append(LogDamage(error: error, evidence: [], endsLog: false))
     }
 
     /// Where the entries of a segment are: from its index, or from the segment if there is none.
