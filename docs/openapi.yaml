@@ -2168,6 +2168,12 @@ components:
             properties:
               flow: { type: string }
               until: { type: string, format: date-time }
+        dial_limit_until:
+          type: string
+          format: date-time
+          description: >-
+            Present in a read while the number of the subject's newest dial has used up dialing.max_calls. Only the
+            subject's ten newest attempts are searched for a dial. An unlock does not end this limit.
         failures_by_flow: { type: object, additionalProperties: { type: integer } }
     Callback:
       description: A null member counts as absent, even one of another event. No member may appear twice.

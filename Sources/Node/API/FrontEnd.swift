@@ -63,6 +63,7 @@ package final class FrontEnd {
         access.use(secrets)
         queries.readers.wakeLimited()
         queries.flows = configuration.flows
+        queries.callsPerNumber = configuration.dialing?.maxCalls
         calls.checkers.use(configuration)
         reader = OperationReader(configuration, secrets, metrics, host.log, random: host.random)
         renderer = ResponseRenderer(configuration, secrets, metrics)

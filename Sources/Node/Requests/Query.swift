@@ -7,8 +7,8 @@ package enum Query: Sendable {
     case attempts(AttemptFilter, cursor: SearchCursor?, limit: Int, flows: FlowFilter = .all)
     /// The disputed attempts that were decided since that log time, newest decision first.
     case disputes(since: LogTime, cursor: SearchCursor?, limit: Int, flows: FlowFilter)
-    /// The time is this node's, for a lock that ends by itself.
-    case subject(String, at: LogTime)
+    /// The time is this node's, for a lock that ends by itself; `callsPerNumber` asks for the limit on its dials too.
+    case subject(String, at: LogTime, callsPerNumber: FlowLimits.Window? = nil)
     /// The attempt that the fixed URL serves; a newer open can take the call over, so a local hit may be stale.
     case attemptOfCall(String, mayBeStale: Bool = false)
     case evidence(EvidenceQuery)

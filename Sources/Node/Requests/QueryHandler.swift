@@ -13,6 +13,7 @@ package struct QueryHandler {
         case evidence(EvidenceScan)
         case summary(SummaryScan)
         case disputes(DisputeScan)
+        case subject(SubjectScan)
         case single
     }
 
@@ -134,7 +135,9 @@ package struct QueryHandler {
         case .summary(let summary): work = .summary(SummaryScan(summary))
         case .disputes(let since, let cursor, let limit, let flows):
             work = .disputes(DisputeScan(since: since, cursor: cursor, limit: limit, flows: flows))
-        case .subject, .attemptOfCall: break
+        case .subject(let subject, let time, let callsPerNumber):
+            work = .subject(SubjectScan(subject, at: time, callsPerNumber: callsPerNumber))
+        case .attemptOfCall: break
         }
     }
 
@@ -164,13 +167,14 @@ package struct QueryHandler {
             defer { work = .attempts(scan) }
             return scan.run(machine)
         case (.summary(let scan), _): return scan.run(machine)
-        case (_, .subject(let subject, let time)):
-            if machine.isUnloaded(.subject(subject)) { return .needs(.subject(subject)) }
-            return .done(.subject(machine.subject(subject, at: time)))
+        case (.subject(var scan), _):
+            defer { work = .subject(scan) }
+            return scan.run(machine)
         case (_, .attemptOfCall(let call, _)):
             if machine.isUnloaded(.call(call)) { return .needs(.call(call)) }
             return .done(.attemptOfCall(machine.attemptIDs(ofCall: call).first))
-        case (_, .feed), (_, .attempts), (_, .disputes), (_, .evidence), (_, .summary):
+        case (_, .feed), (_, .attempts), (_, .disputes), (_, .evidence), (_, .summary),
+            (_, .subject):
             fatalError("invariant broken: a query without its scan")
         }
     }

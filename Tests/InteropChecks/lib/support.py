@@ -1,6 +1,7 @@
 """Support's day in the console, at the example proxy's internal listener and with the scopes `read` and `unlock`."""
 
 import json
+import signal
 import socket
 from typing import Any
 
@@ -12,6 +13,7 @@ from cluster import NODES, Cluster, local_cluster, new_webhook_secret, substitut
 TOKEN = "reads-and-unlocks-0123456789abcdef0123456789"
 CODE = "482913"
 FORGETFUL, DEFRAUDED = "retail/ann-8472", "bob-1093"
+RUNG, PHONE = "cleo-5521", "+12025550101"
 DISPUTED_FLOWS = ("login", "card", "loan", "address")
 
 
@@ -53,6 +55,8 @@ class Desk:
         page.driver.get(f"https://127.0.0.1:{support_port(self.cluster)}/")
         page.submit("input[type=password]", TOKEN)
         page.sees("follower", within=".node")
+        assert page.run("return document.activeElement.type") == "search"
+        page.look("support-signed-in")
         self.offers()
         page.press("Disputes")
         page.sees("No disputes found for the last 7 days")
@@ -77,6 +81,22 @@ class Desk:
         page.sees("Not locked", "An unlock does not shorten this wait")
         wait_until("the dialog closes without a warning", lambda: not page.count("dialog"))
         page.look("support-unlocked")
+
+    def used_up_calls(self) -> None:
+        page = self.page
+        for number in range(5):
+            self.api("PUT", f"attempts/va_ring{number}", {"flow": "otp", "subject": RUNG, "dial": {"to": PHONE}})
+        page.submit("input[type=search]", RUNG)
+        page.sees("Not locked", "Too many calls to this person's number", "Verdict does not call it until")
+        page.look("support-dial-limit")
+
+    def outage(self) -> None:
+        for node in (2, 3):
+            self.cluster.stop(node, signal.SIGKILL)
+        self.page.submit("input[type=search]", DEFRAUDED)
+        self.page.sees("Verdict is unavailable", "Try again in a minute")
+        assert "committed" not in self.page.text()
+        self.page.look("support-outage")
 
     def fraud(self) -> None:
         page = self.page
@@ -158,6 +178,7 @@ def main() -> None:
         }
         cluster.configure({"allowed_targets:": f"{json.dumps(settings)[1:-1]}, allowed_targets:"})
         cluster.configure({"payment: {": f"{json.dumps(flows)[1:-1]}, payment: {{fraud_lock_seconds: 3600,"})
+        cluster.configure({"max_calls: { count: 100, seconds: 10 }": "max_calls: { count: 5, seconds: 600 }"})
         clients = json.dumps({"support": {"tokens": [TOKEN], "scopes": ["read", "unlock"]}})
         cluster.secrets = substitute(cluster.secrets, {"digest_key:": f"clients: {clients}, digest_key:"})
         cluster.set_webhook_secrets({"crm": [new_webhook_secret()]})
@@ -168,7 +189,7 @@ def main() -> None:
         with chromium() as page:
             desk = Desk(cluster, page)
             steps = (desk.sign_in, desk.wrong_codes, desk.fraud, desk.disputes, desk.many_disputes, desk.other_views)
-            for step in steps:
+            for step in (*steps, desk.used_up_calls, desk.outage):
                 step()
                 assert not (errors := page.errors()), errors
                 print("ok", step.__name__, flush=True)

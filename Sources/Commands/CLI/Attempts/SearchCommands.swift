@@ -95,6 +95,11 @@ package enum SearchCommands {
                 : "an unlock does not reset max_attempts"
             Terminal.error("note: nothing was locked; \(reason)")
         }
+        if reply.isSuccess, let end = before?.dial_limit_until {
+            Terminal.error(
+                "note: the subject's number gets no call until \(end), by dialing.max_calls"
+            )
+        }
         return try AttemptCommands.finish(reply, arguments, show: \.table)
     }
 
@@ -146,6 +151,7 @@ extension SubjectState {
         }
         return
             "subject   \(subject)\nfailures  \(failures)\nlocked    \(lock)\(causes.joined())\(limits.joined())"
+            + (dial_limit_until.map { "\nlimited   by dialing.max_calls, until \($0)" } ?? "")
             + (fraud_lock_lifted == true ? "\nlifted    a lock after a fraud report" : "")
     }
 }

@@ -191,6 +191,7 @@ package struct SubjectState: Decodable {
     package var locks: [Lock]?
     package var fraud_lock_lifted: Bool?
     package var attempt_limits: [AttemptLimit]?
+    package var dial_limit_until: String?
 }
 
 /// The response to an erasure.

@@ -139,6 +139,16 @@ extension StateMachine {
         }
     }
 
+    /// Until when a number gets no further call, as of a time that may be ahead of the log's; its record must be loaded.
+    package func endOfCallLimit(
+        for destination: Destination,
+        _ window: FlowLimits.Window,
+        at time: LogTime
+    ) -> LogTime? {
+        let calls = recentCalls(to: destination, within: window).times
+        return window.fullUntil(window.recent(calls, at: time), at: time)
+    }
+
     mutating func countCall(to destination: Destination, _ terms: DialTerms) {
         var record = recentCalls(to: destination, within: terms.callsPerNumber)
         record.times.append(time)

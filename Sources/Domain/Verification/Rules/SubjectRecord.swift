@@ -24,6 +24,8 @@ package struct SubjectView: Hashable, Sendable {
     package var locks: [SubjectLock] = []
     /// The start of the chain of its attempts.
     package var newestAttempt: AttemptID?
+    /// Set while the number of its newest dial has used up its calls, if the reader has asked for that.
+    package var dialLimitUntil: LogTime?
     fileprivate var counts: [SubjectRecord.FlowCount] = []
 
     init() {}

@@ -3,6 +3,8 @@ package enum RecordKey: Sendable {
     case attempt(AttemptID)
     case subject(String)
     case call(String)
+    /// The recent calls to a phone number, by its digest.
+    case number([UInt8])
     case page(UInt64, of: FeedStream)
 }
 
@@ -79,6 +81,7 @@ extension RecordKey {
         case .attempt: nil
         case .subject(let text): .subject(text)
         case .call(let text): .call(text)
+        case .number(let digest): .number(digest)
         case .page(let number, let stream): .page(number, of: stream)
         }
     }

@@ -67,6 +67,9 @@ enum Subject {
             }
             json.endArray()
         }
+        if let end = view.dialLimitUntil {
+            json.member("dial_limit_until", milliseconds: end.milliseconds)
+        }
         json.endObject()
         return json.bytes
     }

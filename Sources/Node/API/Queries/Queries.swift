@@ -12,6 +12,8 @@ struct Queries {
     var readers: Readers
     /// A subject's record has its opens, but only the settings say how many are allowed.
     var flows: [FlowSettings]
+    /// The same for the calls to one number; `nil` if this node places none.
+    var callsPerNumber: FlowLimits.Window?
     private var erasures: Erasures
     private let keys: AttemptKeys
     private let audit: AuditLog
@@ -30,6 +32,7 @@ struct Queries {
             configuration.unnumberedRequest, configuration.timers.requestHold
         )
         flows = configuration.flows
+        callsPerNumber = configuration.dialing?.maxCalls
         readers = Readers(configuration, connections, metrics)
         erasures = Erasures(requestID: requestID, audit: audit)
     }
@@ -73,7 +76,8 @@ struct Queries {
         switch route.kind {
         case .showSubject:
             let subject = try Subject.text(inPath: route.name)
-            return .read(.subject(subject, at: clocks.log), for: .subject(subject))
+            let query = Query.subject(subject, at: clocks.log, callsPerNumber: callsPerNumber)
+            return .read(query, for: .subject(subject))
         case .unlockSubject:
             let subject = try Subject.text(inPath: route.name)
             return .read(.subject(subject, at: clocks.log), for: .unlock(subject))
@@ -210,6 +214,7 @@ struct Queries {
             )
         case (.subject(let subject, let liftsFraudLock), .subject(var view)):
             view.locks = view.locks.map(calendar.dated)
+            view.dialLimitUntil = view.dialLimitUntil.map(calendar.date(of:))
             if exchange.route.kind == .unlockSubject {
                 audit.subjectUnlocked(
                     newestAttempt: view.newestAttempt,

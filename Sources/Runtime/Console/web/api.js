@@ -82,6 +82,7 @@
  * @property {Record<string, number>} [failures_by_flow]
  * @property {Lock[]} [locks]
  * @property {{flow: string, until: string}[]} [attempt_limits] the flows whose `max_attempts` refuses it now
+ * @property {string} [dial_limit_until] while the number of its newest dial has used up its calls
  */
 
 /**
@@ -231,19 +232,25 @@ export async function request(path, { signal, token, body, seconds = 15, isText 
   }
   if (response.ok) return isText ? text : JSON.parse(text);
   if (response.status === 401 && !token) session.end("The token is no longer accepted. Sign in again.");
-  throw new Problem(response.status, describe(response, text));
+  throw new Problem(response.status, describe(response, text, Boolean(body)));
 }
 
 /**
  * @param {Response} response
  * @param {string} text
+ * @param {boolean} isWrite
  * @returns {string}
  */
-function describe(response, text) {
-  if (response.headers.get("Content-Type") !== "application/problem+json") {
-    return `The server responded with status ${response.status}.`;
+function describe(response, text, isWrite) {
+  const isProblem = response.headers.get("Content-Type") === "application/problem+json";
+  const { type, title, field, detail } = isProblem ? JSON.parse(text) : { type: "", title: "", field: "", detail: "" };
+  // The API's own words address a program that retries, and a proxy without a working node has none.
+  if (type === "urn:verdict:problem:no-quorum" || (!isProblem && response.status === 503)) {
+    const effect = isWrite ? "This change may still take effect later, so check before you repeat it. " : "";
+    return `Verdict is unavailable, because too few of its nodes are working. ${effect}`
+      + "Try again in a minute, and tell whoever runs Verdict if this lasts.";
   }
-  const { title, field, detail } = JSON.parse(text);
+  if (!isProblem) return `The server responded with status ${response.status}.`;
   return `${title}: ${field ? `${field} ` : ""}${detail}.`;
 }
 

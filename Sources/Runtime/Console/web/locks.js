@@ -62,16 +62,26 @@ export function subjectNotices(subject, unlocked) {
       ` It refuses new ones until ${dayAndClock(until)}. An unlock does not shorten this wait.`,
     ),
   );
+  if (subject.dial_limit_until) {
+    limits.push(
+      notice(
+        "warn",
+        html("strong", {}, "Too many calls to this person's number."),
+        ` Verdict does not call it until ${dayAndClock(subject.dial_limit_until)}.`,
+        " An unlock does not shorten this wait.",
+      ),
+    );
+  }
   return [lockNotice(subject, unlocked), ...limits];
 }
 
 /**
  * @param {string | undefined} subject
  * @param {AbortSignal} signal
- * @returns {Promise<Subject | null>} the subject, if it is locked or has reached a flow's `max_attempts`
+ * @returns {Promise<Subject | null>} the subject, if it is locked or has reached a limit
  */
 export async function readIfLocked(subject, signal) {
   if (!subject) return null;
   const state = await read(`subjects/${encodeURIComponent(subject)}`, {}, signal);
-  return (state.locks || []).length || state.attempt_limits ? state : null;
+  return (state.locks || []).length || state.attempt_limits || state.dial_limit_until ? state : null;
 }

@@ -71,6 +71,8 @@ function showSignIn(reason) {
       session.noteScopes(await request("cluster", { token: given || " " }));
       session.begin(given);
       route();
+      // Whoever may unlock customers, but not operate the cluster, has come to look somebody up.
+      if (session.has("unlock") && !session.has("operate")) query.focus();
     } catch (error) {
       const isRefused = [401, 403].includes(statusOf(error));
       show(status, isRefused ? notice("bad", "That is not a valid token with the scope “read”.") : failure(error));

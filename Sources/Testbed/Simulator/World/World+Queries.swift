@@ -188,7 +188,7 @@ extension World {
         case (.attempts(_, .some), .attempts): return nil
         case (.attempts(let views, nil), .attempts(let filter, _, _, _)):
             return current.check(pending.found + views.map(\.attempt), for: filter)
-        case (.subject(let view), .subject(let name, _)):
+        case (.subject(let view), .subject(let name, _, _)):
             return current.check(view, of: name, at: checker.committed[Int(applied) - 1].time)
         default: return "it is answered \(reply)"
         }
