@@ -82,7 +82,10 @@ struct TypedEntryTests {
             cluster.supportedLevel = level
             try cluster.startAll()
             for (number, query) in [
-                "verdict_proof=x", "a=b&verdict_proof=x", "a=verdict_proof=", "my_verdict_proof=x",
+                "verdict_proof=x", "a=b&verdict_proof=x", "verdict%5Fproof=x",
+                "%76erdict%5fproof=x",
+                "a=verdict_proof=", "my_verdict_proof=x", "verdict%255Fproof=x",
+                "verdict_proof%3Dx",
             ].enumerated() {
                 let body =
                     #"{"flow":"app","targets":{"rejected":"https://bank.example/no?\#(query)"}}"#
@@ -90,7 +93,7 @@ struct TypedEntryTests {
                 #expect(first.status == 201)
                 #expect(
                     first.text.contains("targets.rejected already has")
-                        == (number < 2 && level > .eight)
+                        == (number < 4 && level > .eight)
                 )
                 #expect(try cluster.open("va_\(number)", at: 1, body: body).body == first.body)
             }

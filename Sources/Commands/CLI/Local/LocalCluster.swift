@@ -82,6 +82,8 @@ package struct LocalCluster {
         }
         let backend = backendPort.map { "http://\(loopback($0))/" }
         let pin = TrialChecker.flow(agentURL: backend.map { "\($0)ivr/agent" })
+        // The example backend should meet the checks of "Go live"; other local clusters take any amount.
+        let amounts = SamplePrompts.amountSettings(mark: backendPort == nil ? nil : ".")
         let fraudLock = backend == nil ? "" : "\n      fraud_lock_seconds: 86400,"
         let flows = """
               flows: {
@@ -111,8 +113,7 @@ package struct LocalCluster {
                   kind: "code", full_prompt: true, fraud_key: "9",\(fraudLock)
                   prompt: "\(SamplePrompts.request)",
                   entry_prompt: "\(SamplePrompts.transferKeys)",
-                  \(SamplePrompts.variables)
-                  \(SamplePrompts.decimalMark)
+                  \(amounts.joined(separator: "\n      "))
                   languages: {
                     "de-DE": {
                       prompt: "\(SamplePrompts.germanRequest)",

@@ -245,6 +245,9 @@ extension AttemptRecord {
         if stated.contains(.generate) { view.generatedCode = generatedCode }
         if attemptRules.warnsOfOldProofs {
             view.targetsWithProof = targets.filter(\.hasProof).map(\.state)
+            view.dialsWithoutChallenge =
+                dialing != nil && challenge == nil && flow.definition.kind == .code
+                && flow.definition.checker == nil
         }
         view.isFlowMissing = stated.contains(.missingFlow)
         if language != nil { view.language = flow.definition.language }

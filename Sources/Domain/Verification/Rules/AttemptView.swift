@@ -27,6 +27,8 @@ package struct AttemptView: Hashable, Sendable {
     package var generatedCode: GeneratedCode?
     /// The states whose target came with an earlier proof.
     package var targetsWithProof: [AttemptState] = []
+    /// Verdict dials and asks for a code, but has neither a challenge nor a checker to judge it.
+    package var dialsWithoutChallenge = false
     /// Whether the open got the built-in flow although it probably meant a configured one.
     package var isFlowMissing = false
     /// The language that its calls hear, if the open asked for one.

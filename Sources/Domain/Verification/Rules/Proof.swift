@@ -50,7 +50,24 @@ extension Target {
         }
         let query = url.utf8.prefix { $0 != UInt8(ascii: "#") }.drop { $0 != UInt8(ascii: "?") }
         return query.dropFirst().split(separator: UInt8(ascii: "&")).contains {
-            $0.starts(with: "verdict_proof=".utf8)
+            guard let end = $0.firstIndex(of: UInt8(ascii: "=")) else { return false }
+            return Self.percentDecoded(Array($0[..<end])).elementsEqual("verdict_proof".utf8)
         }
+    }
+
+    /// A page's parser decodes the names of parameters too; a malformed escape stays as it is.
+    private static func percentDecoded(_ bytes: [UInt8]) -> [UInt8] {
+        var decoded: [UInt8] = []
+        var rest = bytes[...]
+        while let byte = rest.popFirst() {
+            let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
+            if byte == UInt8(ascii: "%"), digits.count == 2 {
+                decoded.append(UInt8(digits[0] * 16 + digits[1]))
+                rest = rest.dropFirst(2)
+            } else {
+                decoded.append(byte)
+            }
+        }
+        return decoded
     }
 }

@@ -9,12 +9,19 @@ enum OpenWarnings {
     private static let maxNames = 8
     private static let maxNameBytes = 64
 
-    static func of(_ view: AttemptView, query: Substring?) -> [String] {
+    /// `mayDecide` says that the sender can report the outcome itself.
+    static func of(_ view: AttemptView, query: Substring?, mayDecide: Bool) -> [String] {
         var warnings = view.variables.compactMap(\.warningText)
         if view.isFlowMissing {
             warnings.append(
                 "flow is missing, so the attempt has the built-in flow \(FlowSettings.unnamed); "
                     + "name a configured flow in the body"
+            )
+        }
+        if view.dialsWithoutChallenge, !mayDecide {
+            warnings.append(
+                "challenge is missing, so Verdict cannot judge the code that the call asks for; "
+                    + "add one, unless a client with the scope decide reports the outcome"
             )
         }
         for state in view.targetsWithProof {

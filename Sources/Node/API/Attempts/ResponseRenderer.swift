@@ -65,6 +65,7 @@ final class ResponseRenderer {
                 AttemptBody.opened(
                     calendar.dated(view),
                     query: exchange.request?.query,
+                    mayDecide: exchange.client?.scopes.contains(.decide) == true,
                     keys: keys
                 ),
                 status: isNew ? 201 : 200
