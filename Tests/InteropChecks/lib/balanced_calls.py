@@ -28,7 +28,7 @@ from cluster import NODES, local_cluster, substitute, wait_until
 
 # HAProxy as a cloud's balancer: equal turns, two checks 5 s apart, and no retry.
 CLOUD = {
-    "weight 256": "weight 1",
+    '"WEIGHT${THIS_NODE}" 256': '"WEIGHT${THIS_NODE}" 1',
     "retries 5": "retries 0",
     " observe layer4": "",
     "inter 1s fastinter 250ms fall 2 rise 2": "inter 5s downinter 250ms fall 2 rise 1",

@@ -28,6 +28,7 @@ from cluster import NODES, Cluster, local_cluster, substitute, wait_until
 CODE = "48291377"
 TARGET = "https://bank.example/ok"
 SUBJECT = "ann-8472"
+INTERNET, HOSTED = "127.0.0.2", "127.0.0.3"
 EXAMPLES = Path("cluster/examples")
 USER = pwd.getpwuid(os.getuid()).pw_name
 GROUP = grp.getgrgid(os.getgid()).gr_name
@@ -49,6 +50,10 @@ def support_listener(cluster: Cluster) -> dict[str, str]:
     return {"127.0.0.1:8444": f"127.0.0.1:{support_port(cluster)}", "10.8.0.0/16": "127.0.0.1/32"}
 
 
+# Any other source address plays the internet.
+NETWORKS = {"10.9.0.0/16": "127.0.0.1/32", "0.0.0.0/32": f"{HOSTED}/32"}
+
+
 def start_haproxy(
     cluster: Cluster, certificate: Path, key: Path, changes: dict[str, str] | None = None, examples: Path = EXAMPLES
 ) -> None:
@@ -60,7 +65,9 @@ def start_haproxy(
         "bind :443": f"bind 127.0.0.1:{cluster.port}",
         "/etc/haproxy/verdict.example.pem": str(both),
         "/etc/haproxy/verdict-ca.pem": str(cluster.ca),
+        "presetenv THIS_NODE 0": "setenv THIS_NODE 1",
         **support_listener(cluster),
+        **NETWORKS,
     } | (changes or {})
     path = cluster.directory / "haproxy.cfg"
     path.write_text(substitute((examples / "haproxy.cfg").read_text(), local | cluster.addresses))
@@ -79,6 +86,7 @@ def start_nginx(cluster: Cluster, certificate: Path, key: Path, examples: Path =
         "/etc/nginx/verdict-ca.pem": str(cluster.ca),
         "http {": "http {" + "".join(f" {kind}_temp_path {cluster.directory}/{kind};" for kind in kinds),
         **support_listener(cluster),
+        **NETWORKS,
     }
     path = cluster.directory / "nginx.conf"
     path.write_text(substitute((examples / "nginx.conf").read_text(), local | cluster.addresses))
@@ -165,7 +173,7 @@ def check_private_paths(client: Client) -> None:
     paths = "/ /console/ /metrics /livez /readyz /routez /v1/cluster /v1/cluster/leader /v1/backups //metrics"
     client.responses.clear()
     for path in [*paths.split(), "/v1/backups/..%2fattempts%2fa"]:
-        assert client.send("GET", path, {})[0] == 404, path
+        assert client.send("GET", path, {})[0] == 403, path
     assert set(client.responses) == {None}, "a private path reached a node"
     # Relative URLs lead here. The URL token must stay out of the log, like the code that stands in for it.
     for platform in ("twilio", "bandwidth", "vxml"):
@@ -179,7 +187,7 @@ def check_subjects(cluster: Cluster, client: Client) -> None:
     client.responses.clear()
     for path in (f"{subject}/erase", f"{subject}/unlock", f"{attempt}/erase"):
         for spelling in (path, f"{path}/", f"{path}?a=b", f"/{path}", f"{path[:-1]}%{ord(path[-1]):x}"):
-            assert client.send("POST", spelling, headers)[0] == 404, spelling
+            assert client.send("POST", spelling, headers)[0] == 403, spelling
     assert set(client.responses) == {None}, "an operator's request reached a node"
     for name in (SUBJECT, f"team/{SUBJECT}", "erase"):
         assert client.call("read", "GET", f"/v1/subjects/{urllib.parse.quote(name, safe='')}")["subject"] == name
@@ -188,6 +196,26 @@ def check_subjects(cluster: Cluster, client: Client) -> None:
         assert client.send(method, f"{attempt}/{part}", {})[0] == 401, part
     wait_until("the requests are logged", lambda: "/evidence" in balancer_logs(cluster))
     assert "/v1/subjects/-" in balancer_logs(cluster) and SUBJECT not in balancer_logs(cluster)
+
+
+def check_outsiders(cluster: Cluster, tls: ssl.SSLContext) -> None:
+    """No token reads from the internet, and a hosted service can only open and report."""
+    reads = ["attempts/va_first", "attempts/va_first/timeline", "attempts/va_first/evidence", f"subjects/{SUBJECT}"]
+    reads += [f"attempts?subject={SUBJECT}", "feed", "alerts", "callbacks/../feed"]
+    writes = {
+        ("PUT", "/v1/attempts/va_hosted"): '{"flow": "login"}',
+        ("POST", "/v1/attempts/va_hosted/callbacks"): '{"event": "ringing", "call": "h"}',
+    }
+    for source in (INTERNET, HOSTED):
+        client = Client(cluster, tls)
+        client.connection.source_address = (source, 0)
+        reader, writer = ({"Authorization": f"Bearer {client.tokens[role]}"} for role in ("read", "ingest"))
+        for path in reads:
+            assert client.send("GET", f"/v1/{path}", reader)[0] in ((400, 404) if ".." in path else (403,)), path
+        statuses = [client.send(method, path, writer, body)[0] for (method, path), body in writes.items()]
+        assert statuses == ([201, 200] if source == HOSTED else [403, 403]), (source, statuses)
+        assert client.send("GET", "/.well-known/jwks.json", {})[0] == 200
+        client.enter_code("va_first")
 
 
 def check_support(cluster: Cluster, tls: ssl.SSLContext) -> None:
@@ -220,11 +248,11 @@ def check_support(cluster: Cluster, tls: ssl.SSLContext) -> None:
     }
     for method, paths in refused.items():
         for path in paths.split():
-            assert staff.send(method, path, {"Authorization": f"Bearer {staff.tokens['operate']}"})[0] == 404, path
+            assert staff.send(method, path, {"Authorization": f"Bearer {staff.tokens['operate']}"})[0] == 403, path
     assert set(staff.responses) == {None}, "an operator's request reached a node"
     # From outside the staff's network, HAProxy closes the connection.
     with contextlib.suppress(ConnectionError, ssl.SSLError):
-        assert connect("127.0.0.2").send("GET", "/console/", {})[0] == 403
+        assert connect(INTERNET).send("GET", "/console/", {})[0] == 403
     wait_until("the requests are logged", lambda: "/members/3" in balancer_logs(cluster))
     assert SUBJECT not in balancer_logs(cluster)
 
@@ -305,6 +333,7 @@ def main(balancer: str) -> None:
         client.verify("va_first")
         check_subjects(cluster, client)
         check_support(cluster, tls)
+        check_outsiders(cluster, tls)
         client.connection.close()
         check_waiting(cluster, tls)
 

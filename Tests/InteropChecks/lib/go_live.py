@@ -1,10 +1,11 @@
 """What docs/operate/go-live.md leaves to its reader: the edits, a carrier with a phone, and a receiver.
 
-Usage: go_live.py edit PAGE DIRECTORY
+Usage: go_live.py edit PAGE NODE-DIRECTORY
        go_live.py serve CERTIFICATE WEBHOOK_SECRET
 """
 
 import base64
+import contextlib
 import json
 import re
 import sys
@@ -19,7 +20,7 @@ from kit.server import Handler, Server, server_tls
 from kit.signer import twilio_headers
 from standardwebhooks import Webhook
 
-from cluster import NODES, substitute, wait_until
+from cluster import substitute, wait_until
 
 CARRIER = ("127.0.0.1", 9000)
 RECEIVER = ("10.0.9.1", 443)
@@ -29,6 +30,7 @@ ACCOUNT = {
     "API_KEY_SECRET": "3" * 32,
     "AUTH_TOKEN": "4" * 32,
     "SUPPORT_TOKEN": "5" * 64,
+    "BACKEND_TOKEN": "6" * 64,
 }
 # The only difference from the page: no request may go to the vendor.
 LOCAL_API = {'provider: "twilio",': f'provider: "twilio", api: "http://{CARRIER[0]}:{CARRIER[1]}",'}
@@ -50,13 +52,12 @@ def add_new_lines(text: str, finished: str) -> str:
 
 def edit(page: str, directory: str) -> None:
     secrets, configuration = re.findall(r"```json5\n(.*?)```", Path(page).read_text(), re.DOTALL)
-    for node in NODES:
-        for name, finished, own in (("secrets", secrets, ACCOUNT), ("verdict", configuration, LOCAL_API)):
-            path = Path(directory, f"node-{node}/{name}.json5")
-            text = re.sub(r"(?s)(?<=  flows: \{\n).*(?=    transfer: )", "", path.read_text())
-            text = add_new_lines(text, finished)
-            assert node != 1 or settings(text) == settings(finished), f"the page differs from {path}:\n{text}"
-            path.write_text(substitute(text, own))
+    for name, finished, own in (("secrets", secrets, ACCOUNT), ("verdict", configuration, LOCAL_API)):
+        path = Path(directory, f"{name}.json5")
+        text = re.sub(r"(?s)(?<=  flows: \{\n).*(?=    transfer: )", "", path.read_text())
+        text = add_new_lines(text, finished)
+        assert settings(text) == settings(finished), f"the page differs from {path}:\n{text}"
+        path.write_text(substitute(text, own))
 
 
 def post(url: str, fields: dict[str, str]) -> bytes:
@@ -66,26 +67,38 @@ def post(url: str, fields: dict[str, str]) -> bytes:
         return response.read()
 
 
-def keys(url: str) -> str:
-    if "pay_1" not in url:
+def keys(payment: str) -> str:
+    if not payment:
         return "1"
-    wait_until("the code is on the screen", Path("opened").exists)
-    return json.loads(Path("opened").read_text())["challenge"]["digits"]
+    screen = Path(f"{payment}.opened")
+    wait_until("the code is on the screen", screen.exists)
+    return json.loads(screen.read_text())["challenge"]["digits"]
 
 
 def answer(dial: Dial) -> None:
     """Plays the call as Twilio would, for a person who enters what is asked."""
     base = {"AccountSid": ACCOUNT["ACCOUNT_SID"], "CallSid": dial.call, "From": dial.form["From"], "To": dial.to}
     url: str | None = dial.form["Url"]
+    payment = "".join(re.findall(r"pay_\d", dial.form["Url"])[:1])
     entry: dict[str, str] = {}
     print("called back at", url, flush=True)
     while url:
-        document = ElementTree.fromstring(post(url, base | {"CallStatus": "in-progress"} | entry))
-        print("heard", *(say.text for say in document.iter("Say")), flush=True)
+        fields = base | {"CallStatus": "in-progress"} | entry
+        try:
+            body = post(url, fields)
+        except OSError:
+            print(payment, "fell back", flush=True)
+            fields |= {"ErrorCode": "11205", "ErrorUrl": url}
+            url = dial.form["FallbackUrl"].partition("#")[0]
+            body = post(url, fields)
+        document = ElementTree.fromstring(body)
+        print(payment, "heard", *(say.text for say in document.iter("Say")), flush=True)
         verb = next((verb for verb in document if verb.tag in ("Gather", "Redirect")), None)
-        entry = {"Digits": keys(dial.form["Url"])} if verb is not None and verb.tag == "Gather" else {}
+        entry = {"Digits": keys(payment)} if verb is not None and verb.tag == "Gather" else {}
         url = None if verb is None else urllib.parse.urljoin(url, verb.get("action") or verb.text)
-    post(dial.form["StatusCallback"], base | {"CallStatus": "completed"})
+    # Twilio does not repeat a status callback to a host that is down.
+    with contextlib.suppress(OSError):
+        post(dial.form["StatusCallback"], base | {"CallStatus": "completed"})
 
 
 def authenticate(dial: Dial) -> Response:

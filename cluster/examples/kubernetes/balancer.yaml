@@ -44,7 +44,7 @@ spec:
         - name: haproxy
           image: registry.example/haproxy:2.8
           command: [haproxy, -db, -f, /etc/haproxy/haproxy.cfg]
-          env: [{name: NODES_ARE_PODS, value: "yes"}]
+          env: [{name: NODES_ARE_PODS, value: "yes"}, {name: SUPPORT_LISTENER, value: ":8444"}]
           resources: {requests: {cpu: 100m, memory: 256Mi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: files, mountPath: /etc/haproxy, readOnly: true}]

@@ -14,7 +14,7 @@ import sys
 import time
 from pathlib import Path
 
-from kube import ZONES, Kubernetes, kubectl, listed, succeeds
+from kube import CONTROL_PLANE, ZONES, Kubernetes, kubectl, listed, succeeds
 from operator_shell import Operator
 from traffic import Traffic, balancer_addresses
 
@@ -56,6 +56,7 @@ def install() -> None:
     )
     operator.follow("Install")
     assert operator.follow("Run a command").count("all is well") == 2
+    operator.run(f"sed -i 's|10.9.0.0/16|{CONTROL_PLANE}|' haproxy.cfg")
     operator.follow("Put a balancer in front")
     assert {node: pod["spec"]["nodeName"] for node, pod in pods().items()} == {n: f"worker-{n}" for n in ZONES}
 
