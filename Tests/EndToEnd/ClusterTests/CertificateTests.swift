@@ -165,6 +165,27 @@ extension ClusterTests {
             }
         }
 
+        @Test("an HTTPS key that only some clients can use gets a warning, and the node starts")
+        func unusualHTTPSKey() throws {
+            try withCluster(nodes: 1, starts: false, https: true) { cluster in
+                try cluster.shell(
+                    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:brainpoolP256r1 -nodes "
+                        + "-subj /CN=node.bank.test -keyout https.key -out https.pem"
+                )
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacing(
+                        /\n *tls: \{.*?\}/,
+                        with: "\ntls: { certificate: 'https.pem', key: 'https.key' }"
+                    )
+                }
+                let check = try cluster.checkConfiguration()
+                #expect(check.status == 0, "\(check)")
+                #expect(check.errors.contains("https.pem: cannot complete a handshake"))
+                try cluster.start(1)
+                try cluster.awaitLog("message=started", at: 1)
+            }
+        }
+
         @Test("a CA that is too weak for the system's policy is refused")
         func weakAuthority() throws {
             try withCluster(nodes: 1, starts: false) { cluster in

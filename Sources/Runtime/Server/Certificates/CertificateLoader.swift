@@ -31,7 +31,7 @@ struct LoadedCertificates {
     var terms: [CertificateTerm] = []
     /// The authorities that have verified those in the trial handshake.
     var anchors: [Certificate] = []
-    /// The parts of the files that have no effect.
+    /// The parts of the files that have no effect, or none for most clients.
     var skipped: [ConfigurationError.Finding] = []
     /// Set for a service's client certificate that has expired or is not valid yet, which concerns only that service.
     var dateError: ConfigurationError?
@@ -77,7 +77,12 @@ struct CertificateLoader {
         let (server, probe) = try PEMFiles.blaming(files.certificate) { () throws(TLSError) in
             try (TLSContext.server(identity), TLSContext.unverifiedClient())
         }
-        _ = try handshake(server: (server, files), client: (probe, files))
+        do {
+            _ = try handshake(server: (server, files), client: (probe, files))
+        } catch {
+            // Other clients may offer what this node does not, such as a Brainpool curve, so this only warns.
+            skipped += error.findings
+        }
         var loaded = LoadedCertificates(accepting: server, dialing: probe)
         loaded.terms = ([identity.certificate] + identity.intermediates).map {
             CertificateTerm($0, in: files.certificate, use: "http")
