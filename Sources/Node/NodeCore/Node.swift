@@ -179,7 +179,7 @@ package final class Node {
         if isSweep {
             updateLeaderPreference(&replica)
             bootstrapLog.observe(BootstrapWait(of: replica))
-            replica.share(webhooks: webhooks.announcements)
+            webhooks.exchangeAnnouncements(&replica, at: now)
         }
         steps.removeAll(keepingCapacity: true)
         for step in TurnStep.order(for: replica) {

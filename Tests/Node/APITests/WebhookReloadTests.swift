@@ -79,6 +79,19 @@ extension VirtualCluster {
         try reload(some, replacing: "['app'", with: "['app', 'fresh'")
     }
 
+    /// Gives one follower the flow `fresh`, decides `early`, opens further attempts, and takes the flow back.
+    fileprivate func tryFreshFlow(opening count: Int) throws {
+        let canary = try followers()[0]
+        let old = try text(of: configuration(of: canary))
+        replicas.run(for: .seconds(1))
+        try rollOutFreshFlow(to: [canary])
+        try decide("early", flow: "fresh", at: canary)
+        try openMany(count, flow: "fresh", at: canary)
+        replicas.run(for: .seconds(3))
+        try edit(configuration(of: canary)) { _ in old }
+        try reload(canary)
+    }
+
     fileprivate func retireOTP(at some: [Int]) throws {
         try reload(some, replacing: #"otp: { kind: "speak" },"#, with: "")
     }
@@ -217,21 +230,55 @@ struct WebhookReloadTests {
         }
     }
 
-    @Test("taking a new flow back from every node logs where a replay must begin")
+    @Test("the outcomes of a new flow that is taken back become dead letters, also later ones")
     func flowTakenBack() throws {
         try withCluster(starts: false) { cluster in
             try cluster.start(webhook: "flows: ['app']")
-            let leader = try cluster.leader()
-            let canary = try cluster.followers()[0]
-            let old = try cluster.text(of: cluster.configuration(of: canary))
             try cluster.decide("own", flow: "app")
-            try cluster.rollOutFreshFlow(to: [canary])
-            try cluster.decide("early", flow: "fresh", at: canary)
-            cluster.replicas.run(for: .seconds(5))
-            #expect(try !cluster.log(leader).contains("passed over"))
-            try cluster.edit(cluster.configuration(of: canary)) { _ in old }
-            try cluster.reload(canary)
-            cluster.replicas.run(for: .seconds(5))
+            try cluster.tryFreshFlow(opening: 1)
+            cluster.replicas.run(for: .seconds(15))
+            #expect(try cluster.webhooks().contains(#""retries":0,"dead_letters":2"#))
+            try cluster.rollOutFreshFlow(to: cluster.numbers)
+            try cluster.operate("/v1/webhooks/crm/replay")
+            #expect(cluster.posted().sorted() == ["early", "many_1", "own"])
+            #expect(try cluster.keepsNothing())
+        }
+    }
+
+    @Test("a large batch of a flow that is taken back does not pause the webhook")
+    func largeFlowTakenBack() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            try cluster.tryFreshFlow(opening: 10_400)
+            cluster.replicas.run(for: .seconds(15))
+            try cluster.decide("own", flow: "app")
+            #expect(cluster.posted() == ["own"])
+            #expect(try cluster.webhooks().contains(#""retries":5401,"dead_letters":5000"#))
+        }
+    }
+
+    @Test("a flow that was rolled out and is later retired leaves no dead letter")
+    func addedThenRetired() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            let leader = try cluster.leader()
+            let followers = try cluster.followers()
+            let old = try cluster.numbers.map {
+                try cluster.text(of: cluster.configuration(of: $0))
+            }
+            for node in followers + [leader] {
+                cluster.replicas.run(for: .seconds(1))
+                try cluster.rollOutFreshFlow(to: [node])
+            }
+            try cluster.decide("own", flow: "fresh")
+            #expect(cluster.posted() == ["own"])
+            for node in [leader] + followers {
+                try cluster.edit(cluster.configuration(of: node)) { _ in old[node - 1] }
+                try cluster.reload(node)
+                if node == leader { try cluster.decide("last", flow: "fresh", at: followers[0]) }
+                cluster.replicas.run(for: .seconds(5))
+            }
+            #expect(try cluster.keepsNothing())
             #expect(try cluster.log(leader).contains(/items=1 from=1 .*no node lists their flow/))
         }
     }
@@ -294,8 +341,10 @@ struct WebhookReloadTests {
         try withCluster(starts: false) { cluster in
             try cluster.start(webhook: "flows: ['app']")
             try cluster.lead(1)
+            cluster.replicas.run(for: .seconds(1))
             try cluster.rollOutFreshFlow(to: [3])
             try cluster.decide("new", flow: "fresh", at: 3)
+            cluster.replicas.run(for: .seconds(1))
             cluster.kill(3)
             #expect(cluster.posted().isEmpty)
             #expect(try !cluster.keepsNothing())
@@ -305,7 +354,7 @@ struct WebhookReloadTests {
                     == 200
             )
             #expect(cluster.posted().isEmpty)
-            #expect(try cluster.keepsNothing())
+            #expect(try cluster.webhooks().contains(#""retries":0,"dead_letters":1"#))
         }
     }
 

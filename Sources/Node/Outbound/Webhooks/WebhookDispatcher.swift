@@ -123,6 +123,18 @@ package struct WebhookDispatcher {
             }
         }
 
+        /// Beyond half the limit, items wait instead, because the limit pauses the webhook's other flows too.
+        var hasRoomForDeadLetter: Bool { state.deadLetters.count < WebhookState.maxDeadLetters / 2 }
+
+        mutating func giveUp(onUnknownFlowOf sequence: UInt64) {
+            state.deadLetters.append(sequence)
+            state.lastFailure = WebhookState.Failure(
+                reason:
+                    "the leader's settings lack the flow of item \(sequence); add the flow and replay, or discard",
+                at: WallTime(milliseconds: clock.log)
+            )
+        }
+
         mutating func schedule(_ sequence: UInt64, tries: UInt32 = 0, at due: UInt64) {
             state.retries.append(
                 .init(sequence: sequence, tries: tries, dueAt: WallTime(milliseconds: due))
@@ -169,7 +181,8 @@ package struct WebhookDispatcher {
 
     /// Call it before each turn of the replica, and a few times a second at least.
     ///
-    /// `definedFlows` are all flows of this node's settings. If the receiver `isUnreachable` and another voter is about to take over, the items keep their tries for that one.
+    /// `definedFlows` are all flows of this node's settings, and `addedFlows` this webhook's part of `AddedFlows`.
+    /// If the receiver `isUnreachable` and another voter is about to take over, the items keep their tries for that one.
     ///
     /// - Returns: the requests to send; each needs one `finish`.
     package mutating func turn(
@@ -177,6 +190,7 @@ package struct WebhookDispatcher {
         at now: Instant,
         wall: WallTime,
         definedFlows: Set<String> = [],
+        addedFlows: Set<String> = [],
         isUnreachable: Bool = false
     )
         -> [Delivery]
@@ -198,7 +212,14 @@ package struct WebhookDispatcher {
             let end = min(committed.cursor + window, replica.machine.feed(stream).count)
             if current.next < end || !current.state.retries.isEmpty {
                 current.follow(
-                    WebhookRouting(name, filter, definedFlows: definedFlows, replica, at: now)
+                    WebhookRouting(
+                        name,
+                        filter,
+                        definedFlows: definedFlows,
+                        addedFlows: addedFlows,
+                        replica,
+                        at: now
+                    )
                 )
             }
             if current.lastWasRetry {
@@ -336,7 +357,10 @@ package struct WebhookDispatcher {
             // The endpoint may have lost the item's flow since its first try.
             switch items.first.map(routing.choice) {
             case .send: deliveries.append(begin(items[0], isRetry: true, &session))
-            case .awaitReload, .awaitAnnouncement:
+            case .deadLetter where session.hasRoomForDeadLetter:
+                dropped.insert(retry.sequence)
+                session.giveUp(onUnknownFlowOf: retry.sequence)
+            case .awaitReload, .awaitAnnouncement, .deadLetter:
                 session.state.retries[place].dueAt = WebhookState.Retry.never
                 // After a rollback, release 0.9.0 keeps only an untried item of a flow that it lacks.
                 session.state.retries[place].tries = 0
@@ -385,7 +409,9 @@ package struct WebhookDispatcher {
                 case .awaitAnnouncement(let member) where waiting >= Self.maxItemsForSilentMember:
                     unkept.add(item.sequence)
                     unkept.silentMember = member
-                case .awaitReload, .awaitAnnouncement:
+                case .deadLetter where session.hasRoomForDeadLetter:
+                    session.giveUp(onUnknownFlowOf: item.sequence)
+                case .awaitReload, .awaitAnnouncement, .deadLetter:
                     session.schedule(item.sequence, at: WebhookState.Retry.never.milliseconds)
                     waiting += 1
                 case .passOver: break

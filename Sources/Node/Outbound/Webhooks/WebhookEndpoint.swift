@@ -88,6 +88,7 @@ package final class WebhookEndpoint {
     func dispatch(
         _ replica: inout ReplicaNode,
         definedFlows: Set<String>,
+        _ addedFlows: AddedFlows,
         at now: Instant,
         wall: WallTime
     ) {
@@ -124,6 +125,7 @@ package final class WebhookEndpoint {
             at: now,
             wall: wall,
             definedFlows: definedFlows,
+            addedFlows: addedFlows[dispatcher.name],
             isUnreachable: client.reachability.isUnreachable
         )
         if !queue.isEmpty { feedOrigin = replica.machine.feed.originText(cluster: cluster) }

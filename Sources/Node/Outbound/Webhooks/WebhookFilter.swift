@@ -5,7 +5,7 @@ struct WebhookFilter: Equatable {
     let states: Set<AttemptState>
     let flows: FlowFilter
 
-    func allows(_ item: FeedItem) -> Bool {
-        flows.allows(item.flow) && (item.alert != nil || states.contains(item.state))
-    }
+    func allows(_ item: FeedItem) -> Bool { flows.allows(item.flow) && allowsState(of: item) }
+
+    func allowsState(of item: FeedItem) -> Bool { item.alert != nil || states.contains(item.state) }
 }

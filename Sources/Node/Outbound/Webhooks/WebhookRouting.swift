@@ -13,10 +13,13 @@ struct WebhookRouting: Equatable {
         case awaitReload
         /// No member is known to list the flow, but this one may.
         case awaitAnnouncement(from: NodeID)
+        /// A member added the flow and took it back before this node had it, so an operator decides.
+        case deadLetter
     }
 
     private let filter: WebhookFilter
     private let definedFlows: Set<String>
+    private let addedFlows: Set<String>
     /// What each member last announced for this webhook.
     private let announcedFlows: [FlowFilter]
     private let silentMember: NodeID?
@@ -26,11 +29,13 @@ struct WebhookRouting: Equatable {
         _ name: String,
         _ filter: WebhookFilter,
         definedFlows: Set<String>,
+        addedFlows: Set<String>,
         _ replica: borrowing ReplicaNode,
         at now: Instant
     ) {
         self.filter = filter
         self.definedFlows = definedFlows
+        self.addedFlows = addedFlows
         // A webhook without a limit lists every flow.
         let peers = filter.flows.isLimited ? replica.peerStates : []
         announcedFlows = peers.flatMap(\.webhooks).filter { $0.name == name }.map(\.flows)
@@ -41,6 +46,8 @@ struct WebhookRouting: Equatable {
         if filter.allows(item) { return .send }
         if filter.flows.allows(item.flow) || definedFlows.contains(item.flow) { return .passOver }
         if announcedFlows.contains(where: { $0.allows(item.flow) }) { return .awaitReload }
-        return silentMember.map { .awaitAnnouncement(from: $0) } ?? .passOver
+        if let silentMember { return .awaitAnnouncement(from: silentMember) }
+        return addedFlows.contains(item.flow) && filter.allowsState(of: item)
+            ? .deadLetter : .passOver
     }
 }
