@@ -61,12 +61,12 @@ extension Diagnosis {
             reports.compactMap(results).reduce(RecentResults()) { $0.merging($1) }
         }
         var found: [Finding] = []
-        if case let opens = sum(\.opens), opens.keepsFailing(count: RecentResults.people) {
+        if case let opens = sum(\.opens), opens.keepsFailing() {
             found.append(
                 Finding(
                     .opensRefused,
                     .critical,
-                    "no attempt can be opened: opens for at least \(RecentResults.people) people in a row were refused, mostly with status \(opens.commonestReason)",
+                    "no attempt can be opened: at least \(RecentResults.people) opens in a row were refused, mostly with status \(opens.commonestReason)",
                     remedy: "read the response that the backend gets, and check its token after 401"
                 )
             )

@@ -5,7 +5,7 @@ package struct RecentResults: Hashable, Sendable {
     package struct Failure: Hashable, Sendable {
         package var time: Int64
         package var reason: String
-        /// The same for all failures of one person; without it, a failure stands for a person of its own.
+        /// Set if one person may have caused the failure; all of theirs then count as one.
         package var person: String?
 
         package init(time: Int64, reason: String, person: String? = nil) {
@@ -17,7 +17,7 @@ package struct RecentResults: Hashable, Sendable {
 
     /// So many failures without a success are no accident.
     package static let length = 10
-    /// Nor are refused opens for so many people.
+    /// Nor are the failures of so many people.
     static let people = 7
     /// Failures that are further apart belong to different incidents.
     private static let longestGapMilliseconds: Int64 = 60 * 60_000
@@ -59,11 +59,16 @@ package struct RecentResults: Hashable, Sendable {
         RecentResults(successes: successes + other.successes, failures: failures + other.failures)
     }
 
-    /// Whether a success is overdue, and `count` failures have come since the last one.
+    /// Whether a success is overdue, and ten failures, or those of seven people, have come since the last one.
     ///
     /// One broken client can fail many times between two successes of the others. So the silence must also be as
     /// long as the latest successes took.
-    func keepsFailing(count: Int = length) -> Bool {
+    func keepsFailing() -> Bool {
+        keepsFailing(failures, count: Self.length)
+            || keepsFailing(failures.filter { $0.person != nil }, count: Self.people)
+    }
+
+    private func keepsFailing(_ failures: [Failure], count: Int) -> Bool {
         let times = failures.suffix(count).map(\.time)
         let gaps = zip(times, times.dropFirst() + [0]).map { $1 - $0 }
         guard times.count == count, gaps.allSatisfy({ $0 < Self.longestGapMilliseconds }) else {

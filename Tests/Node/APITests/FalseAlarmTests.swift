@@ -38,33 +38,60 @@ struct FalseAlarmTests {
     }
 
     @Test(
-        "refusals of one subject, number or ID",
+        "one person's number is refused again and again",
         arguments: [
-            #"{"flow":"gone","subject":"ann"}"#, #"{"flow":"app","dial":{"to":"+15005550006"}}"#,
-            #"{"flow":"app","dial":{"to":"+442079460000"}}"#, #"{"flow":"app","dial":{"to":"12"}}"#,
-            #"{"flow":"app","dial":{"to":"+15005550006","extension":"x y"}}"#, nil,
+            #""subject":"ann","dial":{"to":"+442079460000"}"#, #""dial":{"to":"+442079460000"}"#,
+            #""dial":{"to":"12"}"#, #""dial":{"to":"+15005550006","extension":"x y"}"#,
         ]
     )
-    func isolatedRefusals(body: String?) throws {
+    func mistypedNumber(members: String) throws {
         try withCluster(starts: false) { cluster in
             try cluster.configure([cluster.carrier(201, #"{"sid":"CA1"}"#)])
             try cluster.startAll()
             for number in 0..<20 {
-                let attempt = body == nil ? "va_0" : "va_\(number)"
-                let response = try cluster.open(
-                    attempt,
-                    at: number % 3 + 1,
-                    body: body ?? #"{"expires_in":\#(number + 600)}"#
+                let body = #"{"flow":"app",\#(members)}"#
+                #expect(
+                    try cluster.open("va_\(number)", at: number % 3 + 1, body: body).status >= 400
                 )
-                #expect(number < 5 || response.status >= 400)
                 cluster.replicas.run(for: .seconds(1))
             }
-            #expect(try cluster.criticalCodes() == [])
             for number in 1...6 {
                 #expect(try cluster.criticalCodes() == [])
-                _ = try cluster.open("other_\(number)", at: 2, body: #"{"flow":"gone"}"#)
+                let body = #"{"flow":"app","dial":{"to":"+44207946010\#(number)"}}"#
+                _ = try cluster.open("other_\(number)", at: 1, body: body)
             }
             #expect(try cluster.criticalCodes() == ["opens_refused"])
+        }
+    }
+
+    @Test("a regular test call for one subject meets a flow that is gone")
+    func oneSubjectsInvalidOpens() throws {
+        try withCluster { cluster in
+            for _ in 0..<10 {
+                #expect(try cluster.criticalCodes() == [])
+                _ = try cluster.open("va_1", at: 1, body: #"{"flow":"gone","subject":"probe"}"#)
+            }
+            #expect(try cluster.criticalCodes() == ["opens_refused"])
+        }
+    }
+
+    @Test("a batch that is run again meets its own attempts, and the limits of its numbers")
+    func repeatedDials() throws {
+        try withCluster(starts: false) { cluster in
+            let carrier = cluster.carrier(201, #"{"sid":"CA1"}"#)
+            try cluster.configure([carrier], "max_calls: { count: 1, seconds: 600 },")
+            try cluster.startAll()
+            for (batch, status) in [("a", 201), ("a", 409), ("b", 429)] {
+                for number in 10..<22 {
+                    let body =
+                        #"{"flow":"app","subject":"s\#(status)-\#(number)","dial":{"to":"+150055500\#(number)"}}"#
+                    #expect(
+                        try cluster.open("\(batch)_\(number)", at: 1, body: body).status == status
+                    )
+                }
+                cluster.replicas.run(for: .seconds(5))
+                #expect(try cluster.criticalCodes() == [])
+            }
         }
     }
 
@@ -89,7 +116,7 @@ struct FalseAlarmTests {
     @Test("a backend with a wrong token repeats its first open")
     func stuckBackend() throws {
         try withCluster { cluster in
-            for _ in 0..<7 {
+            for _ in 0..<10 {
                 _ = try cluster.send("PUT", "/v1/attempts/va_1", at: 2, token: "a-revoked-token")
             }
             #expect(try cluster.criticalCodes() == ["opens_refused"])
@@ -120,7 +147,7 @@ struct FalseAlarmTests {
     @Test("opens without an Authorization header", arguments: [nil, "", "a-revoked-token"])
     func stranger(token: String?) throws {
         try withCluster { cluster in
-            for number in 0..<7 {
+            for number in 0..<10 {
                 _ = try cluster.send("PUT", "/v1/attempts/va_\(number)", at: 2, token: token)
             }
             #expect(try cluster.criticalCodes() == (token == nil ? [] : ["opens_refused"]))
@@ -135,6 +162,7 @@ struct FalseAlarmTests {
                 try cluster.edit(cluster.secretsFile) {
                     $0.replacing(/digest_key: "\w+"/, with: "digest_key:  '\(key)'")
                 }
+                try cluster.configure([cluster.carrier(201, #"{"sid":"CA1"}"#)])
                 try cluster.startAll()
                 var report = ""
                 cluster.replicas.intercept = { from, _, message in
@@ -148,7 +176,7 @@ struct FalseAlarmTests {
                     shown += try cluster.open(
                         "va_1",
                         at: 1,
-                        body: #"{"flow":"gone","subject":"\#(name)"}"#
+                        body: #"{"flow":"app","subject":"\#(name)","dial":{"to":"12"}}"#
                     ).text
                 }
                 #expect(try cluster.criticalCodes() == ["opens_refused"])

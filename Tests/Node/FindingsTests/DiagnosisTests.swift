@@ -48,16 +48,19 @@ struct DiagnosisTests {
         #expect(codes(cluster).isEmpty)
     }
 
-    @Test(
-        "a person counts once in the cluster, and a failure without a hash is a person of its own"
-    )
+    @Test("a person counts once in the cluster, and seven people weigh as much as ten failures")
     mutating func refusedPeople() {
         let six = (1...6).map {
             RecentResults.Failure(time: -Int64($0), reason: "403", person: "\($0)")
         }
         for at in [0, 1] { cluster.nodes[at].report.opens = RecentResults(failures: six) }
         #expect(codes(cluster).isEmpty)
-        cluster.nodes[2].report.opens = failures([0])
+        cluster.nodes[2].report.opens = failures([0, 0, 0])
+        #expect(codes(cluster).isEmpty)
+        cluster.nodes[2].report.opens = failures([0, 0, 0, 0])
+        #expect(codes(cluster) == ["critical opens_refused"])
+        let seventh = RecentResults.Failure(time: 0, reason: "403", person: "7")
+        cluster.nodes[2].report.opens = RecentResults(failures: [seventh])
         #expect(codes(cluster) == ["critical opens_refused"])
     }
 

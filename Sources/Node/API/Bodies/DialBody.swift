@@ -168,6 +168,7 @@ extension Problem {
             "\(rule); the next one can be placed at \(RFC3339.string(milliseconds: end.milliseconds))"
         )
         (limit, retryAfter) = (Int(count), end.seconds(after: time))
+        if case .perNumber = reached { isLimitOfNumber = true }
     }
 
     init(_ conflict: DialConflict) {

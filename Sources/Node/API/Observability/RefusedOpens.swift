@@ -4,23 +4,26 @@ import Providers
 package import Raft
 import Verification
 
-/// The newest people for whom an open was refused, for the finding `opens_refused`.
+/// The newest refused opens, for the finding `opens_refused`.
 ///
-/// It keeps only a keyed hash of each, which goes to the other nodes and nowhere else.
+/// Of a person it keeps only a keyed hash, which goes to the other nodes and nowhere else.
 package struct RefusedOpens {
     package struct Refusal {
-        /// `nil` if the client is unknown; each such refusal counts.
+        /// Set if the fault is in a number that a person has typed; each other refusal counts.
         package let person: String?
         package let status: Int
         package let time: Instant
     }
 
     /// As many as the finding needs.
-    private static let maxPeople = 7
-    /// These show that the flow's rules work, as when a batch is run again.
-    private static let limitsOfSubject: Set<Problem.Kind> = [.subjectLocked, .attemptLimit]
+    private static let maxRefusals = 10
+    /// A batch that is run again meets these for everybody, although opens work.
+    private static let repeatKinds: Set<Problem.Kind> = [
+        .subjectLocked, .attemptLimit, .openedDifferently, .callInUse, .detailsRemoved, .tooOld,
+    ]
+    private static let typedFields: Set<String?> = ["dial.to", "dial.extension"]
 
-    /// One for each person, oldest first.
+    /// Oldest first, with one for each person.
     package private(set) var newest: [Refusal] = []
     private let keys: AttemptKeys
 
@@ -30,15 +33,14 @@ package struct RefusedOpens {
         // Any scanner sends requests without this header, while a backend's empty token leaves it in place.
         guard let request = exchange.request, request.headers.firstBytes("authorization") != nil
         else { return }
-        if Self.limitsOfSubject.contains(problem.kind) { return }
+        if Self.repeatKinds.contains(problem.kind) || problem.isLimitOfNumber { return }
         var person: String?
-        // A wrong token is the backend's fault, even if it repeats one open.
-        if exchange.client != nil {
+        if Self.typedFields.contains(problem.field) {
             let name = (try? FormBody.parse(request)).flatMap(Self.person(in:))
             person = keys.personMark(name ?? "attempt \(exchange.route.attempt.text)")
             newest.removeAll { $0.person == person }
         }
-        if newest.count == Self.maxPeople { newest.removeFirst() }
+        if newest.count == Self.maxRefusals { newest.removeFirst() }
         newest.append(Refusal(person: person, status: problem.status, time: now))
     }
 

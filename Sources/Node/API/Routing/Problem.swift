@@ -43,6 +43,8 @@ package struct Problem: Error, Hashable, Sendable {
     package var doubt: RequestHandler.Doubt?
     /// Set if it refuses a client's token or rights, which the audit log records; it is not sent.
     var denial: Authorizer.Denial.Reason?
+    /// It is the `dial-limit` of one number, and not of the cluster or a carrier; it is not sent.
+    var isLimitOfNumber = false
 
     package struct Header: Hashable, Sendable {
         package var name: String
