@@ -127,9 +127,9 @@ def order_numbers(cluster: Cluster) -> None:
 
 
 def extra_runs(cluster: Cluster) -> None:
-    """A speech server's client with one scratch file; its sample is remembered, and the record may be lost."""
+    """A slow speech server's client with one scratch file; its sample is remembered, and the record may be lost."""
     texts, lock, client = (cluster.directory / name for name in ("server.txt", "server.lock", "client"))
-    client.write_text(f"set -e; mkdir {lock}; sleep 0.2; tee -a {texts} | espeak-ng --stdin --stdout; rmdir {lock}\n")
+    client.write_text(f"set -e; mkdir {lock}; sleep 0.5; tee -a {texts} | espeak-ng --stdin --stdout; rmdir {lock}\n")
 
     def samples() -> int:
         texts.write_text("")
@@ -145,6 +145,29 @@ def extra_runs(cluster: Cluster) -> None:
         assert [samples(), samples()] == [1, 0]
     client.write_text("tr 0-9 ' ' | espeak-ng --stdin --stdout\n")
     assert not approves(cluster, ["sh", str(client)], "en", amount="250 EUR"), "a changed script is tested again"
+
+
+def swapped_voice(cluster: Cluster) -> None:
+    """The command and its files stay the same, as when a speech server gets another voice."""
+    server = cluster.directory / "server-voice"
+    speech = ["sh", "-c", f"sh {server}"]
+    server.write_text("espeak-ng --stdin --stdout\n")
+    assert approves(cluster, speech, "en", amount="250 EUR")
+    server.write_text("tr 0-9 ' ' | espeak-ng --stdin --stdout\n")
+    assert not approves(cluster, speech, "en", amount="250 EUR")
+
+
+def hidden_espeak(cluster: Cluster) -> None:
+    """A script hides espeak-ng with its faults, and another one stands for a voice without them."""
+    faulty, sound = cluster.directory / "say", cluster.directory / "say-well"
+    faulty.write_text('espeak-ng --stdin --stdout -b 1 -v "$1"\n')
+    sound.write_text("espeak-ng --stdin --stdout -v en\n")
+    system = next(iter(ESPEAKS))
+    for language, amount, versions in PAYMENTS:
+        if language in ("cs", "he", "th", "uk"):
+            is_approved = approves(cluster, ["sh", str(faulty), "{language}"], language, amount=amount)
+            assert is_approved == (system not in versions), (language, amount)
+            assert approves(cluster, ["sh", str(sound)], language, amount=amount), (language, amount)
 
 
 def espeak_runs(cluster: Cluster) -> None:
@@ -291,6 +314,8 @@ def main() -> None:
             for check in [pool.submit(check, cluster) for check in checks]:
                 check.result()
         extra_runs(cluster)
+        swapped_voice(cluster)
+        hidden_espeak(cluster)
         espeak_runs(cluster)
         gaps(cluster)
         long_payees(cluster)

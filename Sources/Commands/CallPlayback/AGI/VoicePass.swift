@@ -1,7 +1,7 @@
 import Digest
 import Glibc
 
-/// Remembers between calls that a voice has said the sample number, which costs Piper as much as a prompt.
+/// Remembers between calls that a slow voice has said the sample number, which costs Piper as much as a prompt.
 ///
 /// The record is an empty file that only this user can have made. Without it, the sample is simply run again.
 struct VoicePass {
