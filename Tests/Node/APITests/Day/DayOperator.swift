@@ -41,8 +41,12 @@ final class DayOperator {
     }
 
     func start() {
-        day.findings.allow(["configuration_differs", "reload_needed"]) { [unowned self] _ in
-            !outdatedNodes.isEmpty
+        day.findings.allow(["configuration_differs"]) { [unowned self] _ in !outdatedNodes.isEmpty }
+        // Only a leader judges the waiting items again, so a reload without a majority ends nothing yet.
+        var itemsMayWait = false
+        day.findings.allow(["reload_needed"]) { [unowned self] _ in
+            itemsMayWait = !outdatedNodes.isEmpty || itemsMayWait && day.world.lacksMajority
+            return itemsMayWait
         }
         day.findings.allow(["reload_needed"]) { [unowned self] _ in
             hasRetired(.legacy) && day.world.lacksNode

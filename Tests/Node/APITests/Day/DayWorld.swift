@@ -53,7 +53,7 @@ final class DayWorld {
 
     private var nodeEvents: Int { current.count { $0?.takesNode == true } }
     private var isOutage: Bool { nodeEvents > 1 || current.contains { $0?.isOutage == true } }
-    private var lacksMajority: Bool {
+    var lacksMajority: Bool {
         nodeEvents > 1 || current.contains(.majorityPause) || current.contains(.majorityDown)
     }
 

@@ -34,6 +34,8 @@ final class WebhookOracle {
     func start() {
         for team in Team.allCases {
             day.cluster.service(port: team.port).handle = { [unowned self] request in
+                // A node can lead, deliver and step down between two samples.
+                followLeader()
                 request.answer(200)
                 let attempt = request.text.part(after: #""attempt":""#, before: "\"") ?? ""
                 if arrivals[team]?[attempt] == nil {
