@@ -127,7 +127,7 @@ extension ClusterTests {
                     #expect(
                         view.level == 9
                             && view.nodes.allSatisfy {
-                                $0.supported_level == 9 && $0.version == "0.9.0"
+                                $0.supported_level == 9 && $0.version == "0.10.0"
                             }
                     )
                 }
@@ -135,10 +135,15 @@ extension ClusterTests {
                     try !cluster.command("status", "--cluster", cluster.clusterFile).output
                         .contains("upgrade")
                 )
-                #expect(
-                    try cluster.command("upgrade", "finish", "--cluster", cluster.clusterFile)
-                        .status == 0
-                )
+                for step in ["status", "finish"] {
+                    let result = try cluster.command(
+                        "upgrade",
+                        step,
+                        "--cluster",
+                        cluster.clusterFile
+                    )
+                    #expect(result.status == 0 && result.errors.contains("nothing to finish"))
+                }
             }
         }
     }

@@ -19,12 +19,13 @@ package enum UpgradeCommands {
         let client = try ClusterClient(arguments)
         let upgrade = UpgradeSummary(try ask(client))
         Terminal.print(arguments.has("--json") ? try JSON.text(upgrade) : upgrade.table)
+        upgrade.noteIfNothingToFinish(arguments)
         return .done
     }
 
     private static let finish = Command(
         name: "upgrade finish",
-        summary: "activate the newest feature level; there is no rollback afterwards",
+        summary: "activate the newest feature level; a new level allows no rollback",
         details: """
             Run this when every node runs the new release. It waits until every node has applied the level,
             and is safe to repeat. Exits 1 and names the node if one runs an older release or is unreachable.
@@ -66,6 +67,7 @@ package enum UpgradeCommands {
                 ? reply.text
                 : "the cluster is at level \(done.level)"
         )
+        before.noteIfNothingToFinish(arguments)
         return .done
     }
 
@@ -107,6 +109,14 @@ struct UpgradeSummary: Encodable {
         }
         level = nodes.compactMap(\.level).max()
         advice = cluster.findings(with: [.upgradeUnfinished]).first?.line
+    }
+
+    /// A release need not add a level. The note goes to the standard error, because scripts read the output.
+    func noteIfNothingToFinish(_ arguments: Arguments) {
+        guard !arguments.has("--json"), let level, level >= FeatureLevel.newest.number,
+            nodes.allSatisfy({ $0.supported_level == level })
+        else { return }
+        Terminal.error("no node supports a level above \(level), so there is nothing to finish")
     }
 
     func laggards(below level: Int) -> String {

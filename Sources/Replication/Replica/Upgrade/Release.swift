@@ -10,7 +10,7 @@ package struct Release: Hashable, Sendable {
 
     /// The release that announces nothing.
     package static let first = Release(level: .one, major: 0, minor: 1, patch: 0)
-    package static let current = Release(level: .newest, major: 0, minor: 9, patch: 0)
+    package static let current = Release(level: .newest, major: 0, minor: 10, patch: 0)
 
     package init(level: FeatureLevel, major: UInt32, minor: UInt32, patch: UInt32) {
         self.level = level
