@@ -63,6 +63,7 @@ paths:
           description: Opened.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+            Verdict-Warning: { $ref: "#/components/headers/Verdict-Warning" }
           content:
             application/json:
               schema: { $ref: "#/components/schemas/Opened" }
@@ -70,6 +71,7 @@ paths:
           description: Already opened with the same values. The body is identical.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+            Verdict-Warning: { $ref: "#/components/headers/Verdict-Warning" }
           content:
             application/json:
               schema: { $ref: "#/components/schemas/Opened" }
@@ -104,6 +106,7 @@ paths:
           description: Opened.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+            Verdict-Warning: { $ref: "#/components/headers/Verdict-Warning" }
           content:
             application/json:
               schema: { $ref: "#/components/schemas/Opened" }
@@ -111,6 +114,7 @@ paths:
           description: Already opened with the same values. The body is identical.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+            Verdict-Warning: { $ref: "#/components/headers/Verdict-Warning" }
           content:
             application/json:
               schema: { $ref: "#/components/schemas/Opened" }
@@ -1534,6 +1538,9 @@ components:
         Marks a 2xx that is not a decision. `hold`: the call waits and repeats its request.
         `intake`: the status callback is queued durably on this node and is committed later.
       schema: { type: string, enum: [hold, intake] }
+    Verdict-Warning:
+      description: A likely mistake in an open, such as a dial without a challenge. There is one header for each.
+      schema: { type: string }
     Verdict-Variables:
       description: >-
         Only for `asterisk`, where it marks each document of an attempt that has variables. `verdict agi` then refuses

@@ -75,7 +75,9 @@ struct SupportObstacleTests {
             try cluster.startAll()
             let first = try cluster.send(as: client, "PUT", "/v1/attempts/va_1", "{\(fields)}")
             #expect(first.status == 201, "\(first.text)")
-            #expect(first.text.contains("challenge is missing") == isWarned)
+            let warning = first.headers.first("verdict-warning") ?? ""
+            #expect(warning.contains("challenge is missing") == isWarned)
+            #expect(!first.text.contains("warnings"), "release 0.9.0 has answered without them")
             let retry = try cluster.send(as: client, "PUT", "/v1/attempts/va_1", "{\(fields)}")
             #expect(retry.body == first.body)
         }

@@ -93,7 +93,13 @@ struct TypedEntryTests {
                 #expect(first.status == 201)
                 #expect(
                     first.text.contains("targets.rejected already has")
-                        == (number < 4 && level > .eight)
+                        == (number < 2 && level > .eight)
+                )
+                #expect(
+                    (first.headers.first("verdict-warning") ?? "").contains(
+                        "targets.rejected already has"
+                    )
+                        == ([2, 3].contains(number) && level > .eight)
                 )
                 #expect(try cluster.open("va_\(number)", at: 1, body: body).body == first.body)
             }

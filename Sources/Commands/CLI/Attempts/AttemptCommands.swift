@@ -91,6 +91,7 @@ package enum AttemptCommands {
         }
         body.targets = try arguments.pairs("--target", form: "STATE=URL")
         let reply = try client.send(.open(id(arguments), body))
+        for warning in reply.response.headerWarnings { Terminal.error("warning: \(warning)") }
         return try finish(reply, arguments) { attempt in
             guard reply.status != 201 else { return "opened\n" + attempt.table }
             // A repeat gets the first response, whose state may be long past.

@@ -57,7 +57,7 @@ package struct CallBackend {
                 return Opened(
                     urlToken: opened.url_token ?? "",
                     code: opened.challenge?.digits,
-                    warnings: opened.warnings ?? []
+                    warnings: (opened.warnings ?? []) + reply.response.headerWarnings
                 )
             }
             let problem = reply.response.problem

@@ -80,6 +80,9 @@ package struct ProblemDetails: Decodable {
 extension Response {
     package var problem: ProblemDetails? { JSON.decode(body) }
 
+    /// Those of an open that its body does not have.
+    package var headerWarnings: [String] { headers.all("verdict-warning") }
+
     /// The status and the problem, in one line.
     package var problemText: String {
         guard let problem else { return "\(status)" }

@@ -245,6 +245,7 @@ extension AttemptRecord {
         if stated.contains(.generate) { view.generatedCode = generatedCode }
         if attemptRules.warnsOfOldProofs {
             view.targetsWithProof = targets.filter(\.hasProof).map(\.state)
+            view.targetsWithEncodedProof = targets.filter(\.hasEncodedProof).map(\.state)
             view.dialsWithoutChallenge =
                 dialing != nil && challenge == nil && flow.definition.kind == .code
                 && flow.definition.checker == nil

@@ -27,6 +27,7 @@ package struct AttemptView: Hashable, Sendable {
     package var generatedCode: GeneratedCode?
     /// The states whose target came with an earlier proof.
     package var targetsWithProof: [AttemptState] = []
+    package var targetsWithEncodedProof: [AttemptState] = []
     /// Verdict dials and asks for a code, but has neither a challenge nor a checker to judge it.
     package var dialsWithoutChallenge = false
     /// Whether the open got the built-in flow although it probably meant a configured one.

@@ -41,8 +41,17 @@ package struct Proof: Hashable, Sendable {
 }
 
 extension Target {
+    private static let proofName = Array("verdict_proof".utf8)
+
     /// Whether its URL already has the parameter that a redirect adds.
-    var hasProof: Bool {
+    var hasProof: Bool { hasParameter { $0 == Self.proofName } }
+
+    /// Whether it has that parameter under a percent-encoded name.
+    var hasEncodedProof: Bool {
+        hasParameter { $0 != Self.proofName && Self.percentDecoded($0) == Self.proofName }
+    }
+
+    private func hasParameter(named matches: ([UInt8]) -> Bool) -> Bool {
         // Every open comes here, and most targets have no query.
         let bytes = url.utf8.span
         guard bytes.indices.contains(where: { bytes[$0] == UInt8(ascii: "?") }) else {
@@ -51,7 +60,7 @@ extension Target {
         let query = url.utf8.prefix { $0 != UInt8(ascii: "#") }.drop { $0 != UInt8(ascii: "?") }
         return query.dropFirst().split(separator: UInt8(ascii: "&")).contains {
             guard let end = $0.firstIndex(of: UInt8(ascii: "=")) else { return false }
-            return Self.percentDecoded(Array($0[..<end])).elementsEqual("verdict_proof".utf8)
+            return matches(Array($0[..<end]))
         }
     }
 

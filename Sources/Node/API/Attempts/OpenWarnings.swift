@@ -9,8 +9,7 @@ enum OpenWarnings {
     private static let maxNames = 8
     private static let maxNameBytes = 64
 
-    /// `mayDecide` says that the sender can report the outcome itself.
-    static func of(_ view: AttemptView, query: Substring?, mayDecide: Bool) -> [String] {
+    static func of(_ view: AttemptView, query: Substring?) -> [String] {
         var warnings = view.variables.compactMap(\.warningText)
         if view.isFlowMissing {
             warnings.append(
@@ -18,23 +17,31 @@ enum OpenWarnings {
                     + "name a configured flow in the body"
             )
         }
-        if view.dialsWithoutChallenge, !mayDecide {
-            warnings.append(
-                "challenge is missing, so Verdict cannot judge the code that the call asks for; "
-                    + "add one, unless a client with the scope decide reports the outcome"
-            )
-        }
-        for state in view.targetsWithProof {
-            warnings.append(
-                "targets.\(state.name) already has a verdict_proof, which its page may take for this attempt's; remove it from the URL"
-            )
-        }
+        warnings += view.targetsWithProof.map(earlierProof)
         let ignored = (query?.split(separator: "&") ?? []).map { $0.prefix { $0 != "=" } }
             .filter { $0 != HoldLimit.parameter }
         if view.level.rules.warnsOfOpens, !ignored.isEmpty {
             warnings.append("\(describe(ignored)); an open takes its members in the body")
         }
         return warnings
+    }
+
+    /// Those that 0.9.0 did not give. In the body, they would change the answer of an attempt that it has recorded.
+    ///
+    /// `mayDecide` says that the sender can report the outcome itself.
+    static func forHeaders(_ view: AttemptView, mayDecide: Bool) -> [String] {
+        var warnings = view.targetsWithEncodedProof.map(earlierProof)
+        if view.dialsWithoutChallenge, !mayDecide {
+            warnings.append(
+                "challenge is missing, so Verdict cannot judge the code that the call asks for; "
+                    + "add one, unless a client with the scope decide reports the outcome"
+            )
+        }
+        return warnings
+    }
+
+    private static func earlierProof(in target: AttemptState) -> String {
+        "targets.\(target.name) already has a verdict_proof, which its page may take for this attempt's; remove it from the URL"
     }
 
     /// Leaves out whatever may be a code.

@@ -10,6 +10,7 @@ import Verification
 final class ResponseRenderer {
     /// Marks a 2xx response that is no decision: `hold` for a call that asks again, `intake` for a queued callback.
     private static let pendingHeader = "Verdict-Pending"
+    private static let warningHeader = "Verdict-Warning"
 
     /// In the order of the dispositions' numbers, which start at 1.
     private static let headers = Disposition.allCases.map {
@@ -61,15 +62,19 @@ final class ResponseRenderer {
         case .polled(let step): return try poll(step, hasWaited: false, exchange, replica)
         case .opened(let view, let isNew):
             if isNew { metrics.opened += 1 }
-            return .json(
+            var response = Response.json(
                 AttemptBody.opened(
                     calendar.dated(view),
                     query: exchange.request?.query,
-                    mayDecide: exchange.client?.scopes.contains(.decide) == true,
                     keys: keys
                 ),
                 status: isNew ? 201 : 200
             )
+            let mayDecide = exchange.client?.scopes.contains(.decide) == true
+            for warning in OpenWarnings.forHeaders(view, mayDecide: mayDecide) {
+                response.headers.append(Self.warningHeader, warning)
+            }
+            return response
         case .dialled(let attempt, let dial, let isNew):
             return .json(DialBody.asked(dial, of: attempt), status: isNew ? 201 : 200)
         case .attempt(let view?): return .json(AttemptBody.bytes(calendar.dated(view), keys: keys))

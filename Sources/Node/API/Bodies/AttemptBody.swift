@@ -121,12 +121,7 @@ package enum AttemptBody {
     ///
     /// It holds only what never changes afterwards, so the first open and every later same one get
     /// the same bytes, also when the attempt has been decided in between.
-    package static func opened(
-        _ view: AttemptView,
-        query: Substring? = nil,
-        mayDecide: Bool = true,
-        keys: AttemptKeys
-    )
+    package static func opened(_ view: AttemptView, query: Substring? = nil, keys: AttemptKeys)
         -> [UInt8]
     {
         var json = JSONText()
@@ -150,7 +145,7 @@ package enum AttemptBody {
         if view.level.rules.hasURLTokens {
             json.member("url_token", keys.urlToken(of: view.attempt))
         }
-        let warnings = OpenWarnings.of(view, query: query, mayDecide: mayDecide)
+        let warnings = OpenWarnings.of(view, query: query)
         if !warnings.isEmpty {
             json.key("warnings")
             json.beginArray()
