@@ -321,6 +321,23 @@ struct WebhookReloadTests {
         }
     }
 
+    @Test("the webhook's own retired flow delays its others not even while a node is down")
+    func retiredBesideSilentMember() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app', 'otp']")
+            try cluster.lead(1)
+            cluster.replicas.run(for: .seconds(1))
+            cluster.kill(3)
+            try cluster.reload([1], replacing: ", 'otp']", with: "]")
+            try cluster.retireOTP(at: [1])
+            try cluster.reload([2], replacing: ", 'otp']", with: "]")
+            try cluster.openMany(30_100, flow: "otp", at: 2)
+            cluster.replicas.run(for: .seconds(20))
+            try cluster.decide("own", flow: "app")
+            #expect(cluster.posted() == ["own"])
+        }
+    }
+
     @Test("a node without webhooks announces that, so nothing waits for it")
     func tieBreaker() throws {
         try withCluster(starts: false) { cluster in

@@ -11,7 +11,7 @@ struct WebhookRouting: Equatable {
         case send, passOver
         /// A member lists the item's flow, so the item waits for a leader that does too.
         case awaitReload
-        /// No member is known to list the flow, but this one may.
+        /// No member that responds lists the flow, but this silent one may.
         case awaitAnnouncement(from: NodeID)
         /// A member added the flow and took it back before this node had it, so an operator decides.
         case deadLetter
@@ -20,7 +20,7 @@ struct WebhookRouting: Equatable {
     private let filter: WebhookFilter
     private let definedFlows: Set<String>
     private let addedFlows: Set<String>
-    /// What each member last announced for this webhook.
+    /// What each member that is not silent has announced for this webhook.
     private let announcedFlows: [FlowFilter]
     private let silentMember: NodeID?
 
@@ -38,7 +38,8 @@ struct WebhookRouting: Equatable {
         self.addedFlows = addedFlows
         // A webhook without a limit lists every flow.
         let peers = filter.flows.isLimited ? replica.peerStates : []
-        announcedFlows = peers.flatMap(\.webhooks).filter { $0.name == name }.map(\.flows)
+        let announcements = peers.filter { !$0.isSilentAboutWebhooks(at: now) }.flatMap(\.webhooks)
+        announcedFlows = announcements.filter { $0.name == name }.map(\.flows)
         silentMember = peers.first { $0.isSilentAboutWebhooks(at: now) }?.node
     }
 

@@ -76,7 +76,7 @@ package final class WebhookSender {
         }
     }
 
-    /// Tells the other members which flows this node lists, and notes theirs. Call it a few times a second.
+    /// Tells the other members which flows this node lists, and notes theirs; call it a few times a second.
     package func exchangeAnnouncements(_ replica: inout ReplicaNode, at now: Instant) {
         replica.share(webhooks: announcements)
         addedFlows.observe(replica.peerStates, definedFlows: definedFlows, at: now)
