@@ -37,6 +37,51 @@ struct FalseAlarmTests {
         }
     }
 
+    @Test("those who were not reached are rung again after the last success of their batch")
+    func secondRing() throws {
+        try withCluster(starts: false) { cluster in
+            let carrier = cluster.carrier(nil)
+            var calls = 0
+            carrier.handle = { request in
+                calls += 1
+                request.answer(201, #"{"sid":"CA\#(calls)"}"#)
+            }
+            try cluster.configure([carrier])
+            try cluster.startAll()
+            for number in 1...12 {
+                let body =
+                    #"{"flow":"login","challenge":{"generate":true},"expires_in":60,"dial":{"to":"+150055501\#(number + 10)"}}"#
+                try #require(try cluster.open("va_\(number)", at: 1, body: body).status == 201)
+                cluster.replicas.run(for: .seconds(1))
+                try Phone(cluster, "va_\(number)", call: "CA\(number)").post(
+                    "",
+                    ["CallStatus": "no-answer"]
+                )
+            }
+            try cluster.begin("reached")
+            try Phone(cluster, "reached", call: "CA0").post(
+                "?step=1",
+                ["Digits": VirtualCluster.digits]
+            )
+            let token = cluster.document.tokens.ingest
+            for number in 1...12 {
+                let response = try cluster.send(
+                    "POST",
+                    "/v1/attempts/va_\(number)/dials",
+                    at: 1,
+                    token: token,
+                    headers: [("Idempotency-Key", "again")],
+                    body: "{}"
+                )
+                try #require(response.status == 201, "\(response.text)")
+                cluster.replicas.run(for: .seconds(1))
+                try Phone(cluster, "va_\(number)", call: "CA\(number + 12)").post("")
+            }
+            cluster.replicas.run(for: .seconds(60))
+            #expect(try cluster.criticalCodes() == [])
+        }
+    }
+
     @Test(
         "one person's number is refused again and again",
         arguments: [

@@ -44,10 +44,11 @@ extension AttemptRecord {
         )
     }
 
-    /// The time of the last dial, or else of the first callback of the call that began last, or else of the open.
+    /// The time of the first dial, or else of the first callback of the call that began last, or else of the open.
     fileprivate var callBeganAt: LogTime? {
         guard state.isTerminal, state != .verified else { return nil }
-        if let dial = dialing?.newest { return dial.claim?.time ?? dial.asked.time }
+        // A second ring goes to those who failed the first, so it fails more often.
+        if let dial = dialing?.dials.first { return dial.claim?.time ?? dial.asked.time }
         return startOfLatestCall.map { callbacks[$0].at } ?? opened.time
     }
 
