@@ -127,7 +127,9 @@ extension ClusterTests {
                         $0.replacing("client.pem", with: "next.pem")
                     }
                 }
-                #expect(try cluster.reloadNode().errors.contains("not reloaded"))
+                let reload = try cluster.reloadNode()
+                // Other settings may belong to the new path, so none of them is applied.
+                #expect(reload.errors.contains("expired at") && (reload.status != 0) == hasNewPath)
                 try cluster.addOutcomes(0..<1)
                 try bank.awaitDelivery()
             }

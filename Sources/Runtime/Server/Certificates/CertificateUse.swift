@@ -39,6 +39,8 @@ struct CertificateUse {
         newer.source = source
         newer.watch = FileWatch(source.files)
         newer.take(try CertificateLoader.load(source, cache))
+        // The old files belong to the old settings, so the new ones must not be applied with them.
+        if source != self.source, let failure = newer.failure { throw failure }
         return newer
     }
 
