@@ -65,15 +65,12 @@ struct SpokenTextTests {
         #expect(numbers.filter(\.isLikePhoneNumber).map(\.text) == ["0 800 500 500"])
     }
 
-    @Test("espeak-ng is found behind another program and in a script")
+    @Test("espeak-ng is found behind another program, and a script is not cut short")
     func phonemeCommand() {
         let rows: [(speech: [String], command: String?)] = [
             (["espeak-ng", "-v", "cs"], "espeak-ng -v cs --stdin -q -x"),
             (["nice", "/usr/bin/espeak-ng"], "nice /usr/bin/espeak-ng --stdin -q -x"),
-            (
-                ["sh", "-c", "cat | espeak-ng --stdin -v cs| sox - -t wav -"],
-                "sh -c cat | espeak-ng --stdin -v cs --stdin -q -x"
-            ),
+            (["sh", "-c", "t=$(mktemp); espeak-ng --stdin -w $t; cat $t; rm $t"], nil),
             (["/opt/espeak-client"], nil),
         ]
         for row in rows {

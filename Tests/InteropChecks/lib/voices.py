@@ -4,6 +4,7 @@ import itertools
 import json
 import os
 import re
+import shutil
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -168,6 +169,17 @@ def hidden_espeak(cluster: Cluster) -> None:
             is_approved = approves(cluster, ["sh", str(faulty), "{language}"], language, amount=amount)
             assert is_approved == (system not in versions), (language, amount)
             assert approves(cluster, ["sh", str(sound)], language, amount=amount), (language, amount)
+    slow, remote = cluster.directory / "say-slowly", cluster.directory / "say-remotely"
+    slow.write_text(f"sleep 0.5; {faulty.read_text()}")
+    assert not approves(cluster, ["sh", str(slow), "{language}"], "uk", amount="2000000 UAH")
+    # As if espeak-ng ran on another host.
+    remote.write_text(f"{shutil.which('espeak-ng')} --stdin --stdout -b 1 -v uk\n")
+    speech = [shutil.which("sh"), str(remote)]
+    usual = cluster.environment
+    cluster.environment = usual | {"PATH": "/nonexistent"}
+    assert not approves(cluster, speech, "uk", amount="2000000 UAH")
+    assert approves(cluster, speech, "uk", amount="2000 UAH")
+    cluster.environment = usual
 
 
 def espeak_runs(cluster: Cluster) -> None:

@@ -1,12 +1,11 @@
 import Audio
 import Client
-import Configuration
 import Providers
 
 /// Finds out whether the voice can say a call's amounts, since voices drop and confuse numbers without an error.
 ///
 /// espeak-ng is asked for its phonemes. Any other voice must make a sound for a sample number, and must not repeat a
-/// fault of the host's espeak-ng.
+/// fault of espeak-ng.
 final class AmountCheck {
     private typealias Speech = CallDocument.Speech
 
@@ -75,16 +74,21 @@ final class AmountCheck {
         let isWithinLimits = numbers.allSatisfy {
             limits.says($0.whole, withFraction: $0.hasFraction)
         }
-        let test = PhonemeTest(numbers)
-        guard let phonemes = try voice.phonemes(of: test.texts, in: style) else {
+        let faults = NumberFault.possible(in: numbers)
+        guard let phonemes = try voice.phonemes(of: faults.flatMap(\.texts), in: style) else {
             // Whether espeak-ng has any numbers depends on its version, which the sample shows.
             let hasLimits =
                 voice.usesPiper || voice.usesEspeak && limits.says(0, withFraction: false)
             guard isWithinLimits || !hasLimits, try saysDigits(in: style) else { return false }
             if voice.usesPiper { return true }
-            return try !repeatsFaultOfEspeak(test, in: style)
+            let areLikely = numbers.contains {
+                limits.isDoubtfulInEspeak($0.whole, withFraction: $0.hasFraction)
+            }
+            var check = SoundCheck(of: voice, in: style)
+            return try !check.finds(faults, areLikely: areLikely)
         }
-        guard isWithinLimits || !limits.alsoLimitEspeak, test.firstFault(in: phonemes) == nil
+        guard isWithinLimits || !limits.alsoLimitEspeak,
+            !faults.contains(where: { $0.shows(in: phonemes) })
         else { return false }
         if voice.isEspeak { return true }
         // A wrapper may change the text on its way to espeak-ng.
@@ -102,30 +106,10 @@ final class AmountCheck {
         if voice.isSlow { pass.record() }
         return true
     }
-
-    /// A script or a server can hide espeak-ng, so the voice must say a number on which the host's espeak-ng fails.
-    private func repeatsFaultOfEspeak(_ test: PhonemeTest, in style: Speech) throws(CommandFailure)
-        -> Bool
-    {
-        let espeak = SpeechCommand(AGISettings.defaultSpeech)
-        // A slow voice is not espeak-ng, and further runs would keep its caller waiting.
-        guard !voice.isSlow, let phonemes = try? espeak.phonemes(of: test.texts, in: style) else {
-            return false
-        }
-        switch test.firstFault(in: phonemes) {
-        case nil: return false
-        case .silent(let text):
-            return try voice.recording(of: style.saying(text)).trimmed().samples.isEmpty
-        case .confused(let text, let other):
-            let sound = try voice.recording(of: style.saying(text))
-            if voice.isSlow { return false }
-            return try sound.isLike(voice.recording(of: style.saying(other)))
-        }
-    }
 }
 
 extension CallDocument.Speech {
-    fileprivate func saying(_ text: String) -> Self {
+    func saying(_ text: String) -> Self {
         Self(text: text, language: language, voice: voice)
     }
 }

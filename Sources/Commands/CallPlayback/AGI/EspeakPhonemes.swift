@@ -3,7 +3,6 @@ import Text
 /// How to ask the espeak-ng in a speech command for phonemes instead of sound.
 package enum EspeakPhonemes {
     private static let options = ["--stdin", "-q", "-x"]
-    private static let endsOfShellCommand = "|;&<>\n"
     /// Stress and pauses do not tell one number from another.
     private static let ignoredMarks = " _',|!"
 
@@ -11,23 +10,10 @@ package enum EspeakPhonemes {
         ["espeak-ng", "espeak"].contains(word.split(separator: "/").last ?? "")
     }
 
-    /// The program and its arguments; `nil` if the speech command does not name espeak-ng.
+    /// The program and its arguments; `nil` unless espeak-ng is a word of the speech command.
     package static func command(for words: [String]) -> [String]? {
         // It may follow another program, such as `env` or `nice`.
-        if words.contains(where: isEspeak) { return words + options }
-        // In a shell's script, whatever follows espeak-ng would expect sound.
-        for (place, script) in words.enumerated() {
-            guard let program = script.split(separator: " ").first(where: isEspeak) else {
-                continue
-            }
-            let end = script[program.endIndex...].firstIndex(where: endsOfShellCommand.contains)
-            var command = words
-            command[place] = ([String(script[..<(end ?? script.endIndex)])] + options).joined(
-                separator: " "
-            )
-            return command
-        }
-        return nil
+        words.contains(where: isEspeak) ? words + options : nil
     }
 
     /// An empty line ends a paragraph, so that no number joins the next.

@@ -1,0 +1,28 @@
+/// A way in which a voice can say a number wrongly.
+enum NumberFault {
+    case silent(String)
+    case confused(String, with: String)
+
+    /// All that would change the meaning of one of the numbers.
+    static func possible(in numbers: Set<SpokenNumber>) -> [NumberFault] {
+        let ordered = numbers.sorted { $0.text < $1.text }
+        let pairs = ordered.flatMap(\.contrasts)
+        let audible = ordered.map(\.text) + pairs.map(\.0)
+        return audible.map(silent) + pairs.map { .confused($0.0, with: $0.1) }
+    }
+
+    var texts: [String] {
+        switch self {
+        case .silent(let text): [text]
+        case .confused(let text, let other): [text, other]
+        }
+    }
+
+    /// `phonemes` are by text.
+    func shows(in phonemes: [String: String]) -> Bool {
+        switch self {
+        case .silent(let text): phonemes[text] == ""
+        case .confused(let text, let other): phonemes[text] == phonemes[other]
+        }
+    }
+}

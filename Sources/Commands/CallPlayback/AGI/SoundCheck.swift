@@ -1,0 +1,48 @@
+import Audio
+import Client
+import Configuration
+
+/// Looks for espeak-ng's faults in a voice that gives no phonemes, since a script or a server can hide that program.
+///
+/// Each sound costs a run, so it tries only the faults that espeak-ng is known to have.
+struct SoundCheck {
+    private let voice: SpeechCommand
+    private let style: CallDocument.Speech
+    private var sounds: [String: Sound] = [:]
+
+    /// `style` gives the language and the voice.
+    init(of voice: SpeechCommand, in style: CallDocument.Speech) {
+        self.voice = voice
+        self.style = style
+    }
+
+    /// `areLikely` says that some version of espeak-ng fails on such numbers.
+    mutating func finds(_ faults: [NumberFault], areLikely: Bool) throws(CommandFailure) -> Bool {
+        let hostEspeak = SpeechCommand(AGISettings.defaultSpeech)
+        if let phonemes = try? hostEspeak.phonemes(of: faults.flatMap(\.texts), in: style),
+            let fault = faults.first(where: { $0.shows(in: phonemes) })
+        {
+            return try hears(fault)
+        }
+        // espeak-ng says a text alike each time, and comparisons find nothing in a voice that varies.
+        guard areLikely, let text = faults.first?.texts.first else { return false }
+        let repeated = try voice.recording(of: style.saying(text))
+        guard try sound(of: text).isLike(repeated) else { return false }
+        for fault in faults where try hears(fault) { return true }
+        return false
+    }
+
+    private mutating func hears(_ fault: NumberFault) throws(CommandFailure) -> Bool {
+        switch fault {
+        case .silent(let text): try sound(of: text).trimmed().samples.isEmpty
+        case .confused(let text, let other): try sound(of: text).isLike(sound(of: other))
+        }
+    }
+
+    private mutating func sound(of text: String) throws(CommandFailure) -> Sound {
+        if let known = sounds[text] { return known }
+        let sound = try voice.recording(of: style.saying(text))
+        sounds[text] = sound
+        return sound
+    }
+}
