@@ -16,6 +16,11 @@ shared:
           resources: {requests: {storage: 20Gi}}
   pod: &pod
     automountServiceAccountToken: false
+    # Two nodes of one zone must not share a worker.
+    affinity:
+      podAntiAffinity:
+        requiredDuringSchedulingIgnoredDuringExecution:
+          - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: verdict}}}
     # Above timers.drain_ms plus timers.shutdown_ms.
     terminationGracePeriodSeconds: 30
     securityContext:

@@ -14,7 +14,9 @@ HERE = Path(__file__).parent
 CONTROL_PLANE = "10.200.0.1"
 POD_NETWORK = "10.201.0.0/16"
 PAUSE_IMAGE = "registry.example/pause:1"
-ZONES = {1: "zone-a", 2: "zone-b", 3: "zone-c"}
+ZONES = {1: "zone-a", 2: "zone-b", 3: "zone-c", 4: "zone-b"}
+# It is cordoned until a node is added.
+SPARE_WORKER = "worker-4"
 VOLUMES_PER_WORKER = 8
 IMAGE_USER = 65532
 CONTROLLERS = (
@@ -64,6 +66,7 @@ class Kubernetes:
         archives = images.build_all(work, PAUSE_IMAGE)
         for worker in ZONES:
             self.start_worker(worker, archives)
+        kubectl("cordon", SPARE_WORKER)
         self.create_storage()
         kubectl("wait", "node", "--all", "--for", "condition=Ready", "--timeout", "120s")
 

@@ -14,7 +14,7 @@ import sys
 import time
 from pathlib import Path
 
-from kube import CONTROL_PLANE, ZONES, Kubernetes, kubectl, listed, succeeds
+from kube import CONTROL_PLANE, SPARE_WORKER, Kubernetes, kubectl, listed, succeeds
 from operator_shell import Operator
 from traffic import Traffic, balancer_addresses
 
@@ -58,7 +58,7 @@ def install() -> None:
     assert operator.follow("Run a command").count("all is well") == 2
     operator.run(f"sed -i 's|10.9.0.0/16|{CONTROL_PLANE}|' haproxy.cfg")
     operator.follow("Put a balancer in front")
-    assert {node: pod["spec"]["nodeName"] for node, pod in pods().items()} == {n: f"worker-{n}" for n in ZONES}
+    assert {node: pod["spec"]["nodeName"] for node, pod in pods().items()} == {n: f"worker-{n}" for n in (1, 2, 3)}
 
 
 def rotate_a_token() -> None:
@@ -119,7 +119,9 @@ def upgrade() -> None:
 
 
 def replace_a_node() -> None:
+    kubectl("uncordon", SPARE_WORKER)
     operator.follow("Add a node")
+    assert pods()[4]["spec"]["nodeName"] == SPARE_WORKER
     assert listed("pdb", "--field-selector", "metadata.name=verdict")[0]["spec"]["minAvailable"] == 3
     operator.run(operator.block("Remove a node", 1), operator.block("Put a balancer in front", 2))
     operator.run(operator.block("Remove a node", 2))
