@@ -65,7 +65,7 @@ def start_haproxy(
         "bind :443": f"bind 127.0.0.1:{cluster.port}",
         "/etc/haproxy/verdict.example.pem": str(both),
         "/etc/haproxy/verdict-ca.pem": str(cluster.ca),
-        "presetenv THIS_NODE 0": "setenv THIS_NODE 1",
+        "setenv NODE1 ": "setenv THIS_NODE 1\n    setenv NODE1 ",
         **support_listener(cluster),
         **NETWORKS,
     } | (changes or {})
