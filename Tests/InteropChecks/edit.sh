@@ -30,8 +30,12 @@ edit s/secnods/seconds/ >/dev/null
 same "$(nodes_with 'lock_seconds: 901')" "node-1 node-2 node-3 node-4"
 
 echo "== An edit of a node's own line is refused"
-refused 's|^// Node 1 of|// The node 1 of|' 'edit each node directly'
+refused 's|^// Node 1 of|// The node 1 of|' 'edit each other node directly, and then delete'
 edit 's|^// The node 1 of|// Node 1 of|' | grep 'Nothing was changed'
+
+echo "== A failed editor leaves no unfinished edit behind"
+refused 'no such command' 'nothing was changed'
+same "$(find 'our prod' -name '.*')" ""
 
 echo "== Windows' line endings"
 edit 's/lock_seconds: 901/lock_seconds: 902/; s/$/\r/' >/dev/null
