@@ -148,7 +148,7 @@ def payments(trial: Trial) -> None:
     trial.phone("-")
     assert send(trial.backend, "PUT", "/payments/p1", json.dumps(PAYMENT), {})[0] == 403
     for bad in (["1001"], PAYMENT | {"customer": "9"}, *(PAYMENT | {"amount": bad} for bad in (120, "5k"))):
-        assert trial.payment("PUT", "p1", bad)[0] == 400
+        assert trial.payment("PUT", "refused", bad)[0] == 400
     (code,) = {trial.payment("PUT", "p1", PAYMENT)[1]["code"] for _ in range(2)}
     trial.heard("You are paying 120 euros to Müller & Söhne.")
     trial.enter(code)

@@ -111,9 +111,9 @@ struct UpgradeSummary: Encodable {
         advice = cluster.findings(with: [.upgradeUnfinished]).first?.line
     }
 
-    /// A release need not add a level. The note goes to the standard error, because scripts read the output.
+    /// Says so on the standard error, because scripts read the output.
     func noteIfNothingToFinish(_ arguments: Arguments) {
-        guard !arguments.has("--json"), let level, level >= FeatureLevel.newest.number,
+        guard !arguments.has("--json"), let level,
             nodes.allSatisfy({ $0.supported_level == level })
         else { return }
         Terminal.error("no node supports a level above \(level), so there is nothing to finish")

@@ -19,6 +19,8 @@ final class Agenda {
     private static let busyStepSeconds = 0.02
     private static let idleStepSeconds = 0.25
 
+    /// Runs between the nodes' turns, and must not change them.
+    var watch: () -> Void = {}
     private let cluster: VirtualCluster
     /// The latest first.
     private var steps: [(at: Double, step: Step)] = []
@@ -74,9 +76,11 @@ final class Agenda {
         let end = now + seconds
         while now < end, !isDone() {
             let idle = min(Self.idleStepSeconds, (steps.last?.at ?? end) - now)
-            cluster.replicas.run(
-                for: .seconds(max(Self.busyStepSeconds, pending.isEmpty ? idle : 0))
-            )
+            let seconds = max(Self.busyStepSeconds, pending.isEmpty ? idle : 0)
+            cluster.replicas.run(atMost: .seconds(seconds)) {
+                watch()
+                return false
+            }
             try takeResponses()
             while let next = steps.last, next.at <= now {
                 steps.removeLast()

@@ -28,14 +28,13 @@ final class WebhookOracle {
     private var arrivals: [Team: [String: Double]] = [:]
     /// By their start; those of a deposed leader and its successor overlap.
     private var periods: [Period] = []
+    private var lastLeaders: [Int] = []
 
     init(_ day: Day) { self.day = day }
 
     func start() {
         for team in Team.allCases {
             day.cluster.service(port: team.port).handle = { [unowned self] request in
-                // A node can lead, deliver and step down between two samples.
-                followLeader()
                 request.answer(200)
                 let attempt = request.text.part(after: #""attempt":""#, before: "\"") ?? ""
                 if arrivals[team]?[attempt] == nil {
@@ -45,12 +44,18 @@ final class WebhookOracle {
         }
         followLeader()
         day.agenda.every(0.25) { [unowned self] in followLeader() }
+        // A node can lead, deliver and step down between two samples.
+        day.agenda.watch = { [unowned self] in if leaders != lastLeaders { followLeader() } }
+    }
+
+    private var leaders: [Int] {
+        day.cluster.numbers.filter {
+            day.cluster.nodes[$0]?.process.replica.isCurrentLeader == true
+        }
     }
 
     private func followLeader() {
-        let leaders = day.cluster.numbers.filter {
-            day.cluster.nodes[$0]?.process.replica.isCurrentLeader == true
-        }
+        lastLeaders = leaders
         var led: [Int] = []
         for at in periods.indices where periods[at].end == .infinity {
             led.append(periods[at].leader)
