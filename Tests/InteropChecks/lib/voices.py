@@ -179,6 +179,11 @@ def hidden_espeak(cluster: Cluster) -> None:
     cluster.environment = usual | {"PATH": "/nonexistent"}
     assert not approves(cluster, speech, "uk", amount="2000000 UAH")
     assert approves(cluster, speech, "uk", amount="2000 UAH")
+    # An honest voice is not asked for dozens of sounds.
+    texts = cluster.directory / "honest.txt"
+    remote.write_text(f"{shutil.which('tee')} -a {texts} | {shutil.which('espeak-ng')} --stdin --stdout\n")
+    assert approves(cluster, speech, "ru", amount="1234567.89 RUB")
+    assert sum(text.isdigit() for text in texts.read_text().splitlines()) <= 10, texts.read_text()
     cluster.environment = usual
 
 
@@ -210,6 +215,8 @@ def spellings(cluster: Cluster) -> None:
     ):
         assert not approves(cluster, speech, "uk", amount="2000000 UAH"), speech
         assert approves(cluster, speech, "uk", amount="2000 UAH"), speech
+        if "{language}" in speech[-1]:
+            assert approves(cluster, speech, "lb", amount="100 EUR"), speech
         if "1.51" in ESPEAKS and "{language}" in speech[-1]:
             assert not approves(cluster, speech, "cs", amount="20000000 CZK"), speech
 

@@ -19,6 +19,8 @@ final class AmountCheck {
     /// A repeated prompt costs no further run.
     private var passed: [Speech: Set<SpokenNumber>] = [:]
     private var failure: CommandFailure?
+    /// By its sample, in this call or a recent one.
+    private var isVoiceSlow = false
 
     init(of voice: SpeechCommand) { self.voice = voice }
 
@@ -76,16 +78,17 @@ final class AmountCheck {
         }
         let faults = NumberFault.possible(in: numbers)
         guard let phonemes = try voice.phonemes(of: faults.flatMap(\.texts), in: style) else {
-            // Whether espeak-ng has any numbers depends on its version, which the sample shows.
-            let hasLimits =
-                voice.usesPiper || voice.usesEspeak && limits.says(0, withFraction: false)
+            let hasLimits = voice.usesPiper || voice.usesEspeak && limits.alsoLimitEspeak
             guard isWithinLimits || !hasLimits, try saysDigits(in: style) else { return false }
             if voice.usesPiper { return true }
-            let areLikely = numbers.contains {
+            var check = SoundCheck(of: voice, in: style)
+            if let isFaulty = try check.repeatsFaultOfHost(among: faults) { return !isFaulty }
+            // A slow voice would keep its caller waiting, and is unlikely to be espeak-ng.
+            if isVoiceSlow, !voice.usesEspeak { return true }
+            let doubtful = numbers.filter {
                 limits.isDoubtfulInEspeak($0.whole, withFraction: $0.hasFraction)
             }
-            var check = SoundCheck(of: voice, in: style)
-            return try !check.finds(faults, areLikely: areLikely)
+            return try !check.hearsAny(of: NumberFault.possible(in: Set(doubtful.map(\.rounded))))
         }
         guard isWithinLimits || !limits.alsoLimitEspeak,
             !faults.contains(where: { $0.shows(in: phonemes) })
@@ -97,13 +100,15 @@ final class AmountCheck {
 
     private func saysDigits(in style: Speech) throws(CommandFailure) -> Bool {
         let pass = VoicePass(for: try voice.words(for: style))
-        if pass.isRecent { return true }
+        isVoiceSlow = pass.isRecent
+        if isVoiceSlow { return true }
         let audible = try voice.recording(of: style.saying(Self.sampleNumber)).trimmed()
         guard Double(audible.samples.count) >= Self.minSampleSeconds * Double(audible.rate) else {
             return false
         }
         // A quick sample fits into the opening pause, and notices a speech server whose voice has changed.
-        if voice.isSlow { pass.record() }
+        isVoiceSlow = voice.isSlow
+        if isVoiceSlow { pass.record() }
         return true
     }
 }

@@ -16,16 +16,18 @@ struct SoundCheck {
         self.style = style
     }
 
-    /// `areLikely` says that some version of espeak-ng fails on such numbers.
-    mutating func finds(_ faults: [NumberFault], areLikely: Bool) throws(CommandFailure) -> Bool {
-        let hostEspeak = SpeechCommand(AGISettings.defaultSpeech)
-        if let phonemes = try? hostEspeak.phonemes(of: faults.flatMap(\.texts), in: style),
+    /// `nil` if the host has no espeak-ng, or that has none of the faults.
+    mutating func repeatsFaultOfHost(among faults: [NumberFault]) throws(CommandFailure) -> Bool? {
+        let espeak = SpeechCommand(AGISettings.defaultSpeech)
+        guard let phonemes = try? espeak.phonemes(of: faults.flatMap(\.texts), in: style),
             let fault = faults.first(where: { $0.shows(in: phonemes) })
-        {
-            return try hears(fault)
-        }
+        else { return nil }
+        return try hears(fault)
+    }
+
+    mutating func hearsAny(of faults: [NumberFault]) throws(CommandFailure) -> Bool {
+        guard let text = faults.first?.texts.first else { return false }
         // espeak-ng says a text alike each time, and comparisons find nothing in a voice that varies.
-        guard areLikely, let text = faults.first?.texts.first else { return false }
         let repeated = try voice.recording(of: style.saying(text))
         guard try sound(of: text).isLike(repeated) else { return false }
         for fault in faults where try hears(fault) { return true }

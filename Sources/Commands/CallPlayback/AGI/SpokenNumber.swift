@@ -23,6 +23,15 @@ package struct SpokenNumber: Hashable {
     package var isLikePhoneNumber: Bool { text.starts(with: /\+|0[0-9 ]/) }
     var digits: String { text.filter(\.isNumber) }
 
+    /// From a million on, only its first group, which has far fewer contrasts and still needs the word for its size.
+    var rounded: SpokenNumber {
+        guard whole >= Self.million, let first = parts(inBase: Self.thousand).last else {
+            return self
+        }
+        let number = first.count * first.place
+        return SpokenNumber(text: "\(number)", whole: number, hasFraction: false)
+    }
+
     /// Pairs of texts that sound different if the voice has all the words for this number.
     var contrasts: [(String, String)] {
         let pairs = (digitContrasts + groupContrasts).map { ("\($0.0)", "\($0.1)") }
