@@ -30,7 +30,7 @@ package final class FrontEnd {
     /// The replica has got work after its turn, so the loop must not sleep; the loop resets it.
     package var needsTurn = false
     package let calls: LiveCalls
-    package private(set) var refusedOpens: RefusedOpens
+    package var refusedOpens: RefusedOpens
 
     private var access: AccessControl
     private var reader: OperationReader

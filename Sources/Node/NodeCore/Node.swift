@@ -176,6 +176,7 @@ package final class Node {
     package func beginTurn(_ replica: inout ReplicaNode) -> [Step] {
         needsTurn = false
         frontEnd.needsTurn = false
+        frontEnd.refusedOpens.follow(openedCount: replica.machine.openedCount)
         if isSweep {
             updateLeaderPreference(&replica)
             bootstrapLog.observe(BootstrapWait(of: replica))

@@ -158,6 +158,27 @@ struct FalseAlarmTests {
         }
     }
 
+    @Test(
+        "a node that was cut off has refused opens, and the node that served the next one restarts"
+    )
+    func refusalsOfEndedOutage() throws {
+        try withCluster { cluster in
+            cluster.replicas.cutOff(2)
+            cluster.replicas.run(for: .seconds(5))
+            for number in 0..<10 {
+                let response = try cluster.open("va_\(number)", at: 3)
+                #expect(response.status == 503)
+            }
+            let findings = try cluster.findings(at: 3)
+            #expect(findings.contains { $0.code == "opens_refused" })
+            _ = try cluster.open("served", at: 1)
+            cluster.replicas.heal()
+            try cluster.start(1)
+            cluster.replicas.run(for: .seconds(5))
+            #expect(try cluster.criticalCodes() == [])
+        }
+    }
+
     @Test("a backend with a wrong token repeats its first open")
     func stuckBackend() throws {
         try withCluster { cluster in

@@ -26,6 +26,7 @@ package struct RefusedOpens {
     /// Oldest first, with one for each person.
     package private(set) var newest: [Refusal] = []
     private let keys: AttemptKeys
+    private var openedCount: UInt64 = 0
 
     init(_ secrets: Secrets) { keys = AttemptKeys(secrets.digestKey) }
 
@@ -42,6 +43,13 @@ package struct RefusedOpens {
         }
         if newest.count == Self.maxRefusals { newest.removeFirst() }
         newest.append(Refusal(person: person, status: problem.status, time: now))
+    }
+
+    /// Forgets the refusals once the log has a newer open, since the node that served it forgets that in a restart.
+    package mutating func follow(openedCount: UInt64) {
+        guard openedCount != self.openedCount else { return }
+        self.openedCount = openedCount
+        newest.removeAll()
     }
 
     /// Reads no other field, since the fault of the open may be anywhere in its body.

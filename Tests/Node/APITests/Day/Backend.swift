@@ -16,7 +16,7 @@ final class Backend {
     private static let repeatPercent = 10
 
     var token: String
-    /// No open has succeeded since one got 503, or since restarted nodes forgot the successes that followed.
+    /// No open has succeeded since one got 503.
     var awaitsSuccessfulOpen = false
     /// Those whose numbers were refused since the last successful open.
     private var refusedSubjects: Set<String> = []

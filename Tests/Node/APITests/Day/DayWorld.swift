@@ -61,9 +61,6 @@ final class DayWorld {
         let isOpen = outages.last?.upperBound == .infinity
         if isOutage, !isOpen { outages.append(day.agenda.now ... .infinity) }
         if !isOutage, isOpen { outages.append(outages.removeLast().lowerBound...day.agenda.now) }
-        if current.contains(.majorityDown) || current.contains(.quickRestarts) {
-            day.backend.awaitsSuccessfulOpen = true
-        }
         if nodeEvents > 1 { day.count(Self.overlap) }
     }
 
