@@ -26,7 +26,7 @@ enum OpenWarnings {
         return warnings
     }
 
-    /// Those that 0.9.0 did not give. In the body, they would change the answer of an attempt that it has recorded.
+    /// Those that 0.9.0 did not give, and that would change the body of an open that it has answered.
     ///
     /// `mayDecide` says that the sender can report the outcome itself.
     static func forHeaders(_ view: AttemptView, mayDecide: Bool) -> [String] {
