@@ -16,6 +16,11 @@ struct LastingFaultPlan: Sendable {
 
         var isPrompt: Bool { starvation == 0 && sync < Self.slowSync }
 
+        /// A sync that outlasts a time slice is measured with the pause that follows.
+        var seemsToHaveSlowDisk: Bool {
+            sync > LastingFaultPlan.timeSlice && sync + starvation >= Self.slowSync
+        }
+
         func transmissionTime(bytes: Int) -> UInt64 {
             bytesPerSecond.map { UInt64(bytes) * WorldPlan.second / $0 } ?? 0
         }

@@ -43,9 +43,14 @@ extension World {
         queue.schedule(.probeProgress, at: now)
     }
 
-    /// Whether a majority runs without a starved process or a slow disk.
-    var hasPromptMajority: Bool {
-        hosts.count { $0.process != nil && $0.slowness.isPrompt } > hosts.count / 2
+    /// Whether a node is starved, and the timers may follow a majority without it.
+    ///
+    /// Slow disks count last for that majority, so they can replace this node only if its own disk seems slow too.
+    func isStarvedMinority(_ host: Host) -> Bool {
+        guard host.slowness.starvation > 0 else { return false }
+        let others = hosts.filter { $0.process != nil && $0.slowness.starvation == 0 }
+        let usable = host.slowness.seemsToHaveSlowDisk ? others : others.filter(\.slowness.isPrompt)
+        return usable.count > hosts.count / 2
     }
 
     /// Tries every majority of the running nodes.

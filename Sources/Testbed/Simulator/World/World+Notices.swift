@@ -12,7 +12,7 @@ extension World {
         case .roleChanged(let change):
             if change.role == .leader {
                 leaderSince = now
-                let isStarvedMinority = host.slowness.starvation > 0 && hasPromptMajority
+                let isStarvedMinority = isStarvedMinority(host)
                 progress?.leaderElected(host.number, isStarvedMinority: isStarvedMinority, at: now)
             }
             trace.fold(change.term.number << 8 | UInt64(host.number))
