@@ -8,6 +8,9 @@ info:
     seconds. Every response has the header Verdict-Node. An error is a problem document (RFC 9457).
     An unparsable request gets malformed-message or too-large, and a slow one gets request-timed-out
     (408). The connection is then closed.
+    A placeholder is what a program sends for an unset variable: exactly null, NULL, None or undefined, a whole
+    ${…} or {{…}}, or sixteen or more zeros with any dashes. It gets 400 as the attempt ID, call, subject or
+    variables.payee of a new open, and as the call ID of any callback.
 servers:
   - url: http://127.0.0.1:8101
     description: The first node of a cluster on one machine.
@@ -1067,7 +1070,7 @@ paths:
   /v1/cluster/bootstrap:
     post:
       operationId: bootstrap
-      summary: Found a new cluster whose nodes have the setting bootstrap
+      summary: Found a new cluster, after the first start of its nodes
       description: >-
         The node acts at once or not at all. It responds 503 unless every founder responds and has an empty log.
       security: [{ bearer: [operate] }]
@@ -1433,7 +1436,7 @@ components:
       name: attempt
       in: path
       required: true
-      description: Not "." or "..".
+      description: Not "." or "..". A new open refuses a placeholder, such as undefined.
       schema: { type: string, pattern: "^[A-Za-z0-9._:-]{1,128}$" }
     subject:
       name: subject
@@ -1868,7 +1871,9 @@ components:
     Open:
       type: object
       additionalProperties: false
-      description: A null member counts as absent.
+      description: >-
+        A null member counts as absent. A placeholder, such as the text undefined, gets 400 as call, subject or
+        variables.payee.
       properties:
         flow: { type: [string, "null"], description: A configured flow; the default flow if absent. }
         subject: { type: [string, "null"], description: At most 256 bytes in UTF-8. A flow can require it; one with a checker does. }
@@ -1910,9 +1915,10 @@ components:
     Variables:
       type: object
       description: >-
-        Text for the placeholders in the flow's prompts; at most 256 bytes each. None that is used may be blank. With
-        full_prompt, or if the flow declares its variables, they must be exactly those of the first prompt. A value that
-        its declared kind (money, name or characters) refuses gets 400.
+        Text for each {name} in the flow's prompts; at most 256 bytes each. None that is used may be missing or blank.
+        With full_prompt, or if the flow declares its variables, they must be exactly those of the first prompt. Outside
+        confirm flows, amount and payee are allowed only if the first prompt speaks them. A value that its declared kind
+        (money, name or characters) refuses gets 400, and so does an undeclared spoken amount that is not one number.
       maxProperties: 16
       propertyNames: { pattern: "^[A-Za-z0-9_]{1,32}$" }
       additionalProperties: { type: [string, integer, "null"] }
@@ -2256,8 +2262,11 @@ components:
         channel: { $ref: "#/components/schemas/Channel" }
       patternProperties: { "^(digits|status|outcome)$": { type: "null" } }
     CallStatus: { type: string, enum: [completed, busy, no_answer, failed, canceled] }
-    CallId: { type: string, pattern: "^[!-~]{1,256}$" }
-    OptionalCallId: { type: [string, "null"], pattern: "^[!-~]{1,256}$" }
+    CallId: { type: string, pattern: "^[!-~]{1,256}$", description: "Not a placeholder, such as undefined." }
+    OptionalCallId:
+      type: [string, "null"]
+      pattern: "^[!-~]{1,256}$"
+      description: Not a placeholder, such as the text undefined.
     Sequence: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 0, maximum: 18446744073709551615 }
     OccurredAt: { type: [string, "null"], format: date-time, description: "In the years 1970 to 9999, with an offset such as Z, +01:00 or +0100." }
     Channel: { type: [string, "null"], pattern: "^[A-Za-z0-9._:-]{1,32}$", description: voice if absent. }
