@@ -12,7 +12,7 @@ enum ConfigurationFixture {
         "  secrets: \"secrets.json5\",",
         "  http: '127.0.0.1:8101',",
         "  public: 'https://verdict.example',",
-        "  peer: '0.0.0.0:9101',",
+        "  peer: '0.0.0.0:9101', peer_tls: false,",
         "  peers: [",
         "    { node: 1, region: 'us-east', peer: '10.0.0.1:9101', http: '10.0.0.1:8101' },",
         "    { node: 2, region: 'eu-west', peer: '10.0.0.2:9101', http: '10.0.0.2:8101' },",

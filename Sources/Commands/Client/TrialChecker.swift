@@ -5,7 +5,9 @@ package struct TrialChecker: Codable, Sendable {
     /// Its flow's line in a node's configuration.
     package static func flow(agentURL: String?) -> String {
         let agent = agentURL.map { #", agent_key: "*", agent_url: "\#($0)""# } ?? ""
-        return #"pin: { kind: "code", checker: "trial", min_digits: 4, digits: 8\#(agent) },"#
+        let settings =
+            #"kind: "code", checker: "trial", min_digits: 4, digits: 8, max_failures: 100"#
+        return "pin: { \(settings)\(agent) }, // for real PINs use max_failures: 5"
     }
 
     var url: String

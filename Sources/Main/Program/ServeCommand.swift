@@ -40,6 +40,7 @@ enum CheckConfigCommand {
             Checks a node's configuration, secrets and certificates. Prints each error as
             FILE:LINE: FIELD: PROBLEM and exits 2. If there is no error, prints a summary and exits 0.
             Warnings, such as a certificate that expires soon, do not change the exit status.
+            The error for a missing setting ends with the line to add. FILE may also be that of verdict agi.
             """
     ) { arguments throws(CommandFailure) in
         if let problem = CryptoLibrary.problem { throw CommandFailure(.no, problem) }
@@ -47,7 +48,13 @@ enum CheckConfigCommand {
         let secrets: Secrets
         let tls: NodeTLS
         do throws(ConfigurationError) {
-            configuration = try NodeConfiguration.load(arguments.operands[0])
+            let file = try ConfigurationFile(reading: arguments.operands[0])
+            if AGISettings.describes(file) {
+                _ = try AGISettings.load(file.path)
+                Terminal.print("\(file.path): good")
+                return .done
+            }
+            configuration = try NodeConfiguration(reading: file)
             secrets = try Secrets.load(for: configuration)
             tls = try NodeTLS(configuration)
         } catch {
@@ -69,7 +76,7 @@ enum CheckConfigCommand {
                 "carrier  \(carrier.name) (\(carrier.provider) at \(carrier.origin), from \(carrier.from))"
             )
         }
-        var notes = configuration.flows.flatMap(\.notes) + configuration.notesOnGuesses
+        var notes = configuration.flows.flatMap(\.notes)
         if others.contains("asterisk") {
             notes += configuration.flows.flatMap(VoiceWarnings.notesForAsterisk)
         }

@@ -6,6 +6,7 @@ import Providers
 import Server
 import TLS
 import Testing
+import Verification
 import Program
 
 @Suite("verdict init and certificates")
@@ -211,17 +212,48 @@ final class InitTests {
         #expect(!FileManager.default.fileExists(atPath: root))
     }
 
-    @Test("a port that is open to the network without TLS gets a warning")
+    @Test("the samples are safe with no option, and payments need the decimal mark")
+    func samples() throws {
+        #expect(run("init", ["--cluster", "prod"] + nodes) == .done)
+        let plain = try NodeConfiguration.load("\(directory)/node-1/verdict.json5")
+        #expect(plain.isBootstrapManual && plain.flows.map(\.name) == ["app", "default", "login"])
+        let login = try #require(plain.flow(named: "login")).protections
+        let limit = try #require(login.limits.guessLimit)
+        #expect(login.requiresSubject && limit.failures * limit.maxLocks == 100)
+
+        let options = ["--dir", "\(root)/b", "--decimal-mark", ".", "--manual-bootstrap"]
+        #expect(Commands.run(["init", "--cluster", "b"] + options + nodes) == .done)
+        let paying = try NodeConfiguration.load("\(root)/b/node-1/verdict.json5")
+        #expect(paying.isBootstrapManual && paying.flows.flatMap(\.notes).isEmpty)
+        #expect(paying.flow(named: "payment")?.definition.drawnDigits == 3)
+    }
+
+    @Test("check-config also checks the file of verdict agi")
+    func agiFile() throws {
+        try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true)
+        func check(_ more: String) throws -> Client.ExitStatus {
+            let text = "{ nodes: ['https://us.example'], secret: 'hidden-secret-0001', \(more) }"
+            try write(text, to: "\(root)/agi.json5", mode: 0o600)
+            return Commands.run(["check-config", "\(root)/agi.json5"])
+        }
+        #expect(try check("") == .usage)
+        #expect(try check("speech: ['say']") == .done)
+    }
+
+    @Test("a node on its way to TLS between nodes gets a warning")
     func warnings() throws {
         #expect(run("init", ["--cluster", "prod"] + nodes) == .done)
         let path = "\(directory)/node-1/verdict.json5"
         let text = String(decoding: try bytes("node-1/verdict.json5"), as: UTF8.self)
-            .replacing("  tls:", with: "// tls:").replacing("\"require\"", with: "\"dial\"")
+            .replacing("  tls:", with: "  tls: false, //").replacing(
+                "\"require\"",
+                with: "\"dial\""
+            )
         let configuration = try NodeConfiguration(
             reading: ConfigurationFile(path: path, bytes: Array(text.utf8))
         )
         let warnings = configuration.warnings(with: try Secrets.load(configuration.secretsFile))
-        #expect(warnings.count { $0.contains("is not on loopback") } == 2)
+        #expect(warnings.count { $0.contains("is not on loopback") } == 1, "\(warnings)")
     }
 
     @Test("a command needs only the token that it uses")

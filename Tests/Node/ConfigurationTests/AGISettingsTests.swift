@@ -14,10 +14,15 @@ struct AGISettingsTests {
         )
     }
 
-    @Test("espeak-ng speaks unless another command is given, and the CA is beside the file")
+    @Test("the speech command must be stated, and the CA is beside the file")
     func settings() throws {
-        let usual = try read("\(Self.nodes), \(Self.secret)")
-        #expect(usual.speech.first == "espeak-ng" && usual.authority == nil)
+        let error = #expect(throws: ConfigurationError.self) {
+            try read("\(Self.nodes), \(Self.secret)")
+        }
+        let line = try #require(error?.description.firstMatch(of: /speech: is missing.* Add: (.*)/))
+            .1
+        let usual = try read("\(Self.nodes), \(Self.secret), \(line)")
+        #expect(usual.speech == AGISettings.espeak && usual.authority == nil)
         let own = try read(
             "\(Self.nodes), \(Self.secret), ca: 'ca.pem', speech: ['say', '{voice}']"
         )
@@ -39,7 +44,7 @@ struct AGISettingsTests {
     )
     func badSetting(members: String, field: String) {
         let found = ConfigurationFixture.findings { () throws(ConfigurationError) in
-            _ = try read(members)
+            _ = try read(members.contains("speech") ? members : "\(members), speech: ['say']")
         }
         #expect(
             found.contains(": \(field): ") && !found.contains("\n") && !found.contains("hidden")

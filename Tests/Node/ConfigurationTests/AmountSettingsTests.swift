@@ -21,13 +21,13 @@ struct AmountSettingsTests {
         ]
     )
     func currency(prompt: String, isNamed: Bool) throws {
-        #expect(try findings("prompt: '\(prompt)'").contains("two currencies") == isNamed)
+        let found = try findings("prompt: '\(prompt)', decimal_mark: '.'")
+        #expect(found.contains("two currencies") == isNamed)
     }
 
-    @Test("money should have a decimal mark, and a decimal mark needs money")
+    @Test("a decimal mark needs money, and is one of two marks")
     func decimalMark() throws {
         let money = "prompt: '{sum}', variables: { sum: 'money' }"
-        #expect(try findings(money).contains("set decimal_mark"))
         #expect(try findings("\(money), decimal_mark: ','").isEmpty)
         #expect(try findings("prompt: '{sum}', decimal_mark: ','").contains("has no effect"))
         for mark in ["''", "'comma'", "'.,'", "1"] {

@@ -14,7 +14,7 @@ struct ConfigurationCheckerTests {
         var lines = ConfigurationFixture.lines.map {
             $0.replacing("flows: {", with: "flows: { pin: {\(flow)},")
         }
-        lines.insert("checkers: {bank: {\(checker)}},", at: 1)
+        lines.insert("checkers: {bank: {\(checker)}}, subjects: {max_failures: 5},", at: 1)
         return try ConfigurationFixture.read(lines)
     }
 
@@ -44,7 +44,8 @@ struct ConfigurationCheckerTests {
             ("url: 'https://a.example', timeout_ms: 0", "kind: 'code'", "timeout_ms"),
             ("url: 'https://a.example', max_in_flight: 1025", "kind: 'code'", "max_in_flight"),
             (
-                "url: 'https://a.example'", "kind: 'speak', checker: 'bank'",
+                "url: 'https://a.example'",
+                "kind: 'speak', on_machine: 'continue', checker: 'bank'",
                 "needs a flow of kind code"
             ),
             (

@@ -46,6 +46,8 @@ struct ConfigurationPlaceholderTests {
     )
     func peerNames(setting: String, finding: String) {
         let text = "peer_tls: { ca: 'a', certificate: 'c', key: 'k', \(setting) },"
-        #expect(ConfigurationFixture.findings([25: text]).contains(finding))
+        #expect(
+            ConfigurationFixture.findings([9: "peer: '0.0.0.0:9101', \(text)"]).contains(finding)
+        )
     }
 }

@@ -104,7 +104,7 @@ struct ConfigurationPlatformTests {
     @Test("a translation with other variables is reported")
     func otherVariables() throws {
         let read = try flow(
-            "kind: 'approve', prompt: 'Pay {amount}?', languages: { 'en-GB': { prompt: 'Pay?' } }"
+            "kind: 'approve', on_machine: 'continue', prompt: 'Pay {order}?', languages: { 'en-GB': { prompt: 'Pay?' } }"
         )
         #expect(read.warnings == ["flows.app.languages.en-GB"])
     }
@@ -115,11 +115,11 @@ struct ConfigurationPlatformTests {
     func missingVariable() throws {
         var lines = ConfigurationFixture.lines
         lines[21] = """
-            app: { kind: 'approve', prompt: 'Pay {amount} to {payee}?',
-            languages: { 'en-GB': { prompt: 'Pay {payee}?', approved_prompt: 'Paid {amount}.' } } },
+            app: { kind: 'approve', on_machine: 'continue', prompt: 'Pay {order} to {payee}?',
+            languages: { 'en-GB': { prompt: 'Pay {payee}?', approved_prompt: 'Paid {order}.' } } },
             """
         let warnings = try ConfigurationFixture.read(lines).warnings(with: SecretsFixture.read())
-        #expect(warnings.contains { $0.hasSuffix("leaves out {amount}") }, "\(warnings)")
+        #expect(warnings.contains { $0.hasSuffix("leaves out {order}") }, "\(warnings)")
     }
 
     @Test(
@@ -129,8 +129,8 @@ struct ConfigurationPlatformTests {
         #expect(try flow("kind: 'code'").flow.protections == FlowProtections())
         let set = try flow(
             """
-            kind: 'speak', fraud_key: '7', max_attempts: { count: 5, seconds: 600 }, lock_seconds: 60,
-            fraud_lock_seconds: 3600, require_subject: true
+            kind: 'speak', on_machine: 'continue', fraud_key: '7', max_attempts: { count: 5, seconds: 600 },
+            lock_seconds: 60, max_locks: 0, fraud_lock_seconds: 3600, require_subject: true
             """
         ).flow
         #expect(set.protections.limits.maxAttempts == .init(count: 5, seconds: 600))
@@ -175,13 +175,17 @@ struct ConfigurationPlatformTests {
         ]
     )
     func missingTranslations(kind: String, prompts: [String]) throws {
-        let warnings = try flow("kind: '\(kind)', language: 'nl-NL', prompt: 'Hallo.'").warnings
+        let settings =
+            "kind: '\(kind)', on_machine: 'continue', language: 'nl-NL', prompt: 'Hallo.'"
+        let warnings = try flow(settings).warnings
         #expect(warnings == prompts.map { "flows.app.\($0)_prompt" })
     }
 
     @Test("an approval has its keys, and repeats its request after another key")
     func approve() throws {
-        let flow = try flow("kind: 'approve', prompt: 'Pay {sum}?', approve_key: '5'").flow
+        let flow = try flow(
+            "kind: 'approve', on_machine: 'continue', prompt: 'Pay {sum}?', approve_key: '5'"
+        ).flow
         #expect(flow.call?.approveKey == "5" && flow.call?.fraudKey == "9")
         #expect(flow.definition.speech(.retry).text == "Pay {sum}?")
     }
@@ -189,19 +193,22 @@ struct ConfigurationPlatformTests {
     @Test(
         "a bad flow setting is named with its line",
         arguments: [
-            ("kind: 'approve', approve_key: '12'", "approve_key"),
-            ("kind: 'approve', fraud_key: '#'", "fraud_key"),
-            ("kind: 'approve', approve_key: '9'", "fraud_key"),
-            ("kind: 'speak', fraud_key: '1'", "fraud_key"),
+            ("kind: 'approve', on_machine: 'continue', approve_key: '12'", "approve_key"),
+            ("kind: 'approve', on_machine: 'continue', fraud_key: '#'", "fraud_key"),
+            ("kind: 'approve', on_machine: 'continue', approve_key: '9'", "fraud_key"),
+            ("kind: 'speak', on_machine: 'continue', fraud_key: '1'", "fraud_key"),
             ("kind: 'code', fraud_key: '9'", "fraud_key"),
             ("kind: 'code', max_attempts: { count: 5 }", "max_attempts.seconds"),
             ("kind: 'code', max_attempts: { count: 0, seconds: 1 }", "max_attempts.count"),
-            ("kind: 'code', max_failures: -1", "max_failures"),
+            ("kind: 'code', require_subject: false, max_failures: -1", "max_failures"),
             ("kind: 'code', approve_key: '1'", "approve_key"),
-            ("kind: 'speak', prompt: 'It is {code}.'", "prompt"),
-            ("kind: 'speak', hold_prompt: 'It is {code}.'", "hold_prompt"),
-            ("kind: 'speak', code_prompt: 'Listen.'", "code_prompt"),
-            ("kind: 'speak', languages: { de: { prompt: '{code}' } }", "languages.de.prompt"),
+            ("kind: 'speak', on_machine: 'continue', prompt: 'It is {code}.'", "prompt"),
+            ("kind: 'speak', on_machine: 'continue', hold_prompt: 'It is {code}.'", "hold_prompt"),
+            ("kind: 'speak', on_machine: 'continue', code_prompt: 'Listen.'", "code_prompt"),
+            (
+                "kind: 'speak', on_machine: 'continue', languages: { de: { prompt: '{code}' } }",
+                "languages.de.prompt"
+            ),
             ("kind: 'code', voice: { nexmo: 'a' }", "voice.nexmo"),
             ("kind: 'code', voice: { plivo: 'a<' }", "voice.plivo"),
             ("kind: 'code', languages: { nl: {} }", "languages.nl.prompt"),

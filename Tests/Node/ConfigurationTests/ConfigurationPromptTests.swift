@@ -26,7 +26,7 @@ struct ConfigurationPromptTests {
         ]
     )
     func builtIn(language: String, kind: String) throws {
-        let settings = "kind: \(kind)"
+        let settings = "kind: \(kind), on_machine: 'continue'"
         let english = try flow(settings).definition
         let own = try flow("\(settings), language: '\(language)'").definition
         #expect(try flow("\(settings), languages: { '\(language)': {} }").translations == [own])
@@ -62,7 +62,8 @@ struct ConfigurationPromptTests {
 
     @Test("a speak flow's own prompts keep their words")
     func ownSpeakPrompts() throws {
-        let own = "kind: 'speak', prompt: 'Hello.', code_prompt: 'It is {code}.'"
+        let own =
+            "kind: 'speak', on_machine: 'continue', prompt: 'Hello.', code_prompt: 'It is {code}.'"
         let whole = try flow(own).definition
         #expect(whole.speech(.first).text == "Hello." && !whole.hasEntryPrompt)
         #expect(whole.speech(.code).text == "It is {code}." && whole.speech(.replay).text.isEmpty)
@@ -86,7 +87,8 @@ struct ConfigurationPromptTests {
         arguments: [("nl", "9", true), ("nl", "*", false), ("de", "9", false)]
     )
     func keyedCode(language: String, key: String, warns: Bool) throws {
-        let settings = "kind: 'speak', language: '\(language)', fraud_key: '\(key)'"
+        let settings =
+            "kind: 'speak', on_machine: 'continue', language: '\(language)', fraud_key: '\(key)'"
         let warnings = try read("app: { \(settings) },").warnings(with: SecretsFixture.read())
         #expect(warnings.contains { $0.contains("asked in English") } == warns)
     }
@@ -94,7 +96,7 @@ struct ConfigurationPromptTests {
     @Test("a flow's own prompt gets instructions only if the flow has an entry_prompt")
     func instructions() throws {
         let settings =
-            "kind: 'approve', fraud_key: '*', prompt: 'Pay?', languages: { de: { prompt: 'Zahlen?' } }"
+            "kind: 'approve', on_machine: 'continue', fraud_key: '*', prompt: 'Pay?', languages: { de: { prompt: 'Zahlen?' } }"
         let whole = try flow(settings)
         #expect(!whole.definition.hasEntryPrompt && !whole.translations[0].hasEntryPrompt)
         #expect(whole.notes.last?.hasSuffix("entry_prompt") == true)
@@ -113,7 +115,6 @@ struct ConfigurationPromptTests {
             #expect(drawn.definition.speech(prompt).text.hasSuffix("{drawn_digits}."))
         }
         #expect(drawn.notes.isEmpty && PromptTemplate.variables(of: drawn.definition).isEmpty)
-        #expect(try (flow("kind: '\(kind)'").notes.count == 1) == (kind == "approve"))
     }
 
     @Test(
@@ -192,8 +193,8 @@ struct ConfigurationPromptTests {
         let found = try read(
             """
             g: { kind: 'code', language: 'de-DE', languages: { 'fr-FR': { prompt: 'Code ?' }, 'nl-NL': { prompt: 'Code?' } } },
-            s: { kind: 'speak', language: 'es', prompt: 'Hola', voice: 'alice' },
-            a: { kind: 'approve', language: 'ja', languages: { 'en-GB': { prompt: 'Press' } } },
+            s: { kind: 'speak', on_machine: 'continue', language: 'es', prompt: 'Hola', voice: 'alice' },
+            a: { kind: 'approve', on_machine: 'continue', language: 'ja', languages: { 'en-GB': { prompt: 'Press' } } },
             c: { kind: 'confirm' },
             """
         ).fingerprints
@@ -223,7 +224,7 @@ struct ConfigurationPromptTests {
     @Test("a prompt can name the agent's key")
     func agentKey() throws {
         let settings =
-            "kind: 'approve', prompt: 'Help: {agent_key}', agent_url: 'https://bank.example/ivr/a', agent_key: '0'"
+            "kind: 'approve', on_machine: 'continue', prompt: 'Help: {agent_key}', agent_url: 'https://bank.example/ivr/a', agent_key: '0'"
         let flow = try flow(settings).definition
         #expect(
             flow.words(.first, variables: []) == "Help: 0"
@@ -234,7 +235,7 @@ struct ConfigurationPromptTests {
     @Test("a recording keeps its text, and an approval repeats it")
     func recording() throws {
         let settings =
-            "kind: 'approve', prompt: { audio: 'https://a.example/1.mp3', text: 'Press {approve_key}.' }"
+            "kind: 'approve', on_machine: 'continue', prompt: { audio: 'https://a.example/1.mp3', text: 'Press {approve_key}.' }"
         let flow = try flow(settings).definition
         #expect(flow.speech(.retry).audio == "https://a.example/1.mp3")
         #expect(flow.words(.first, variables: []) == "Press 1.")
@@ -249,7 +250,7 @@ struct ConfigurationPromptTests {
                 "prompt.text: must not contain {amount}"
             ),
             (
-                "kind: 'speak', code_prompt: { audio: 'https://a.example/1', text: '{code}' }",
+                "kind: 'speak', on_machine: 'continue', code_prompt: { audio: 'https://a.example/1', text: '{code}' }",
                 "code_prompt.text: must not contain {code}"
             ),
             (
@@ -267,7 +268,7 @@ struct ConfigurationPromptTests {
                 "agent_key: must be one digit or *"
             ),
             (
-                "kind: 'approve', agent_url: 'https://bank.example/ivr/a', agent_key: '9'",
+                "kind: 'approve', on_machine: 'continue', agent_url: 'https://bank.example/ivr/a', agent_key: '9'",
                 "agent_key: is a key that has another meaning"
             ),
             (

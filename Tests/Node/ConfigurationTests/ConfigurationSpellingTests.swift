@@ -77,29 +77,27 @@ struct ConfigurationSpellingTests {
     }
 
     @Test(
-        "a misspelled placeholder is refused with its position; a prompt from before variables still loads",
+        "a misspelled placeholder is refused with its position",
         arguments: ["{ amount }", "{empfänger}", "{{amount}}", "{amount", "}", "{a-b}", "｛amount｝"]
     )
     func braces(text: String) throws {
         let prompt = "prompt: 'Für {a} \(text)'"
         for flow in [
-            "kind: 'approve', \(prompt)", "kind: 'code', full_prompt: true, \(prompt)",
-            "kind: 'confirm', \(prompt)", "kind: 'speak', languages: {de: {hold_\(prompt)}}",
+            "kind: 'approve', on_machine: 'continue', \(prompt)",
+            "kind: 'code', full_prompt: true, \(prompt)",
+            "kind: 'confirm', \(prompt)", "kind: 'code', prompt: 'Für uns \(text)'",
+            "kind: 'speak', on_machine: 'continue', languages: {de: {hold_\(prompt)}}",
         ] {
             #expect(ConfigurationFixture.findings([22: "app: {\(flow)},"]).contains("position 9 "))
         }
-        #expect(
-            try read("old: {kind: 'confirm', prompt: 'Für uns { x }'},", at: 22).warnings.contains(
-                "position 9 "
-            )
-        )
     }
 
     @Test("a point that may separate thousands is refused in a setting, but not in a request")
     func thousands() throws {
         func findings(_ seconds: String) -> String {
             ConfigurationFixture.findings([
-                22: "app: {kind: 'code', max_failures: 3, lock_seconds: \(seconds)},"
+                22:
+                    "app: {kind: 'code', require_subject: false, max_locks: 0, max_failures: 3, lock_seconds: \(seconds)},"
             ])
         }
         #expect(findings("1.000").contains("lock_seconds: must be a whole number"))

@@ -25,7 +25,10 @@ struct FingerprintTests {
             ("journal:", "state: { retention_days: 9 }, journal:", ["state.retention_days"]),
             ("journal:", "subjects: { max_failures: 100, lock_seconds: 0 }, journal:", []),
             ("journal:", "subjects: { max_failures: 0 }, journal:", ["subjects.max_failures"]),
-            ("journal:", "subjects: { lock_seconds: 60 }, journal:", ["subjects.lock_seconds"]),
+            (
+                "journal:", "subjects: { lock_seconds: 60, max_locks: 0 }, journal:",
+                ["subjects.lock_seconds"]
+            ),
             ("segment_mib: 16", "segment_mib: 32", []),
             ("verdict.example", "eu.verdict.example", []),
         ]

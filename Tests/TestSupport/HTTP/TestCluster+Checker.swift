@@ -7,7 +7,7 @@ import Testing
 import Verification
 
 extension TestCluster {
-    /// Adds a checker under the name `bank`.
+    /// Adds a checker under the name `bank`, and states the guess limit that its flows need.
     func configureChecker(
         url: String = "http://127.0.0.1:1/",
         timeout: Int = 9000,
@@ -17,7 +17,10 @@ extension TestCluster {
         let checker = "checkers: { bank: { url: '\(url)', timeout_ms: \(timeout), \(settings) } }"
         for node in some ?? numbers {
             try edit(configuration(of: node)) {
-                $0.replacingFirst("flows: {", with: "\(checker), flows: {")
+                $0.replacingFirst(
+                    "flows: {",
+                    with: "\(checker), subjects: { max_failures: 100 }, flows: {"
+                )
             }
         }
         let secret = "whsec_" + String(repeating: "abcd", count: 8)

@@ -7,7 +7,7 @@ package enum BootstrapCommand {
 
     package static let command = Command(
         name: "bootstrap",
-        summary: "found a new cluster whose nodes have bootstrap: \"manual\"",
+        summary: "found a new cluster, after the first start of its nodes",
         details: """
             Run it once, after the first start of the nodes. It waits until every node responds, founds the cluster
             if all their data directories are empty, and then waits until every node is ready.

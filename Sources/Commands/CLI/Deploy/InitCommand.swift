@@ -47,8 +47,7 @@ package enum InitCommand {
             .init(
                 name: "--decimal-mark",
                 value: "MARK",
-                help:
-                    "the . or , in your backend's amounts; the sample flows then refuse bad amounts"
+                help: "the . or , in your backend's amounts; adds the sample flows for payments"
             ),
             .init(
                 name: "--webhook",
@@ -57,7 +56,7 @@ package enum InitCommand {
             ),
             .init(
                 name: "--manual-bootstrap",
-                help: "nodes on empty disks wait for verdict bootstrap; use it in production"
+                help: "state the default, that nodes on empty disks wait for verdict bootstrap"
             ),
         ]
     ) { arguments throws(CommandFailure) in
@@ -86,7 +85,7 @@ private struct DeploymentPlan {
     private let targets: [String]
     private let decimalMark: String?
     private let webhook: String?
-    private let isBootstrapManual: Bool
+    private let statesBootstrap: Bool
     private let origins: PublicOrigins
     private let nodes: [Node]
 
@@ -111,7 +110,7 @@ private struct DeploymentPlan {
         if let problem = webhook.flatMap(WebhookSettings.problem(withURL:)) {
             throw arguments.failure("--webhook \(problem)")
         }
-        isBootstrapManual = arguments.has("--manual-bootstrap")
+        statesBootstrap = arguments.has("--manual-bootstrap")
         var nodes: [Node] = []
         let given = arguments.all("--node").map { ("--node", $0) }
         let tieBreaker = arguments.all("--tie-breaker").map { ("--tie-breaker", $0) }
@@ -222,9 +221,8 @@ private struct DeploymentPlan {
                 ?? "public: \"\(node.origin)\", // what platforms call and sign; behind a balancer, replace it here and in peers"
         // A single node has only its log to repair its state from.
         let log = nodes.count > 1 ? "\n  state: { log_days: 7 }," : ""
-        let bootstrap = isBootstrapManual ? "\n  bootstrap: \"manual\"," : ""
+        let bootstrap = statesBootstrap ? "\n  bootstrap: \"manual\"," : ""
         let webhooks = webhookLines(of: node, "url: \((webhook ?? "").debugDescription)")
-        let amounts = SamplePrompts.amountSettings(mark: decimalMark).joined(separator: "\n      ")
         return """
             // Node \(node.number) of the cluster \(name). Paths are relative to this file.
             {
@@ -250,30 +248,7 @@ private struct DeploymentPlan {
 
               // Keep the rest equal on all nodes.
               allowed_targets: [\(targets.map(\.debugDescription).joined(separator: ", "))],\(webhooks.map { "\n" + $0 }.joined())
-              flows: {
-                // The limits apply to opens that name a subject; require_subject refuses all others.
-                login: {
-                  kind: "code", digits: 6, tries: 3, proof: true,
-                  max_attempts: { count: 5, seconds: 600 }, max_failures: 5, lock_seconds: 900,
-                },
-                app: { kind: "confirm", proof: true, max_attempts: { count: 5, seconds: 600 } },
-                payment: {
-                  kind: "approve", proof: true, require_subject: true,
-                  prompt: "\(SamplePrompts.request)",
-                  entry_prompt: "\(SamplePrompts.approveKeys)",
-                  \(amounts)
-                  max_attempts: { count: 5, seconds: 600 }, fraud_lock_seconds: 86400,
-                },
-                // Open it with challenge.generate, and show the code to the payer.
-                transfer: {
-                  kind: "code", full_prompt: true, fraud_key: "9", proof: true, require_subject: true,
-                  prompt: "\(SamplePrompts.request)",
-                  entry_prompt: "\(SamplePrompts.transferKeys)",
-                  \(amounts)
-                  max_attempts: { count: 5, seconds: 600 }, max_failures: 5, lock_seconds: 900,
-                  fraud_lock_seconds: 86400,
-                },
-              },
+            \(SampleFlows.section(decimalMark: decimalMark))
             }
 
             """
@@ -283,13 +258,6 @@ private struct DeploymentPlan {
         let rows = nodes.map {
             ["\($0.number)", $0.region, $0.origin, "\(directory)/node-\($0.number)"]
         }
-        let start =
-            isBootstrapManual
-            ? "Start all nodes:"
-            : "Start all nodes; the cluster forms once every node has connected:"
-        let check =
-            isBootstrapManual
-            ? "Found the cluster, only this once: verdict bootstrap" : "verdict status"
         var text = """
             Created the cluster \(name).
 
@@ -297,10 +265,10 @@ private struct DeploymentPlan {
             Next steps:
               1. To take calls, add your platform's secret to secrets.json5 of every node; see "Go live" in the manual.
               2. Copy each node's directory to its host. Open port \(nodes[0].peer.port) between the hosts.
-              3. \(start)
+              3. Start all nodes:
                    verdict serve --config \(directory)/node-N/verdict.json5
                  With the package, copy the files to /etc/verdict and start the systemd unit instead.
-              4. \(check) --cluster \(directory)/cluster.json
+              4. Found the cluster, only this once: verdict bootstrap --cluster \(directory)/cluster.json
               5. Keep \(directory) safe and off the nodes: ca.key admits nodes to the cluster.
                  The nodes' certificates last \(ClusterAuthority.nodeDays) days; renew them with verdict certificate issue.
 
@@ -332,7 +300,7 @@ private struct DeploymentPlan {
         }
         if decimalMark == nil {
             notes.append(
-                "the sample payments speak any value as an amount. With --decimal-mark MARK they refuse a bad one"
+                "there are no sample flows for payments. For them, init needs --decimal-mark . if your backend writes 12.50, or , for 12,50"
             )
         }
         if webhook == nil {

@@ -82,20 +82,27 @@ package struct LocalCluster {
         }
         let backend = backendPort.map { "http://\(loopback($0))/" }
         let pin = TrialChecker.flow(agentURL: backend.map { "\($0)ivr/agent" })
-        // The example backend should meet the checks of "Go live"; other local clusters take any amount.
-        let amounts = SamplePrompts.amountSettings(mark: backendPort == nil ? nil : ".")
+        // The example backend should meet the checks of "Go live"; other local clusters take any currency.
+        let strict = "// \(SamplePrompts.variables) // refuses values that could be misheard"
+        let mark = #"decimal_mark: ".", // amounts are written as 12.50, not 12,50"#
+        let pressesOne =
+            #"on_machine: "continue", // a mailbox can press 1; for real calls use drawn_digits: 3"#
         let fraudLock = backend == nil ? "" : "\n      fraud_lock_seconds: 86400,"
         let flows = """
               flows: {
                 login: { kind: "code", digits: 6, tries: 3 },
                 app: { kind: "confirm" },
-                otp: { kind: "speak" },\(hasChecker ? "\n    " + pin : "")
+                otp: {
+                  kind: "speak",
+                  \(pressesOne)
+                },\(hasChecker ? "\n    " + pin : "")
                 payment: {
                   kind: "approve",\(fraudLock)
                   prompt: "\(SamplePrompts.request)",
                   entry_prompt: "\(SamplePrompts.approveKeys)",
-                  \(SamplePrompts.variables)
-                  \(SamplePrompts.decimalMark)
+                  \(pressesOne)
+                  \(mark)
+                  \(strict)
                   languages: {
                     "de-DE": {
                       prompt: "\(SamplePrompts.germanRequest)",
@@ -113,7 +120,8 @@ package struct LocalCluster {
                   kind: "code", full_prompt: true, fraud_key: "9",\(fraudLock)
                   prompt: "\(SamplePrompts.request)",
                   entry_prompt: "\(SamplePrompts.transferKeys)",
-                  \(amounts.joined(separator: "\n      "))
+                  \(mark)
+                  \(backend == nil ? strict : SamplePrompts.variables)
                   languages: {
                     "de-DE": {
                       prompt: "\(SamplePrompts.germanRequest)",
@@ -251,6 +259,7 @@ package struct LocalCluster {
               region: "\(node.region)",
               data: "\(node.data)", // relative to this file
               secrets: "secrets.json5",
+              bootstrap: "automatic", // empty nodes found a new cluster; for real calls use "manual"
 
               http: "\(node.host)",\(https)\(origin)
               peer: "\(node.peer)",

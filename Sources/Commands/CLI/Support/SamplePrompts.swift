@@ -7,17 +7,9 @@ enum SamplePrompts {
         "Guten Tag, bitte prüfen Sie eine Zahlung. Sie zahlen {amount} an {payee}."
     static let approveKeys =
         "Press {approve_key} to approve, or {fraud_key} if you did not ask for this."
-    static let transferKeys =
-        "To approve, enter the code on your screen. "
-        + "But if you did not ask for this, press {fraud_key} and then the pound key."
-    /// A comment, since the sample flows of earlier releases took any value.
-    static let variables =
-        #"// variables: { amount: "money", payee: "name" }, // refuses values that could be misheard"#
-    static let decimalMark = #"// decimal_mark: ".", // if your backend writes 12.50, not 12,50"#
-
-    /// Both settings, which are comments unless the decimal mark is known.
-    static func amountSettings(mark: String?) -> [String] {
-        guard let mark else { return [variables, decimalMark] }
-        return [#"variables: { amount: "money", payee: "name" },"#, "decimal_mark: \"\(mark)\","]
-    }
+    static let reportWithPound =
+        "But if you did not ask for this, press {fraud_key} and then the pound key."
+    static let transferKeys = "To approve, enter the code on your screen. \(reportWithPound)"
+    /// Refuses values that could be misheard.
+    static let variables = #"variables: { amount: "money", payee: "name" },"#
 }

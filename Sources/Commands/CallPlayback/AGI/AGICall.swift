@@ -24,7 +24,7 @@ package struct AGICall {
             channel.set(name, to: "")
         }
         channel.answer()
-        let speech = (try? settings.get())?.speech ?? AGISettings.defaultSpeech
+        let speech = (try? settings.get())?.speech ?? AGISettings.espeak
         let caller = ChannelCaller(channel, speech: speech)
         defer { if !caller.hasLeft { channel.hangUp() } }
         do {

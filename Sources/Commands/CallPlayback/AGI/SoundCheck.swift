@@ -18,7 +18,7 @@ struct SoundCheck {
 
     /// `nil` if the host has no espeak-ng, or that has none of the faults.
     mutating func repeatsFaultOfHost(among faults: [NumberFault]) throws(CommandFailure) -> Bool? {
-        let espeak = SpeechCommand(AGISettings.defaultSpeech)
+        let espeak = SpeechCommand(AGISettings.espeak)
         guard let phonemes = try? espeak.phonemes(of: faults.flatMap(\.texts), in: style),
             let fault = faults.first(where: { $0.shows(in: phonemes) })
         else { return nil }

@@ -60,9 +60,6 @@ package struct GuessLimit: Hashable, Sendable {
     /// Needs level 9.
     package var maxLocks: UInt32 = 0
 
-    /// Whether a patient guesser is ever stopped.
-    package var hasCeiling: Bool { failures > 0 && (lockSeconds == 0 || maxLocks > 0) }
-
     package static let unlimited = GuessLimit(failures: 0, lockSeconds: 0)
 
     package init(failures: UInt32, lockSeconds: UInt32) {

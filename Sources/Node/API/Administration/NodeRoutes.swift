@@ -182,7 +182,7 @@ struct NodeRoutes {
         case .alreadyFounded: throw .alreadyFounded(exclusion: replica.exclusion)
         case .notWaiting:
             throw .notAdmitted(
-                "this node does not wait for a bootstrap: it has a log, lacks the setting bootstrap, or was started with --join"
+                "this node does not wait for a bootstrap: it has a log, has bootstrap set to automatic, or was started with --join"
             )
         case .notReady(let wait) where wait.command == nil: throw .notAdmitted("\(wait)")
         case .notReady: throw .notAdmitted("the founders are still meeting; repeat the request")

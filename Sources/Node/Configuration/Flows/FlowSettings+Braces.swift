@@ -5,17 +5,11 @@ extension FlowSettings {
     /// Finds a misspelled placeholder, which a caller would hear in place of the amount or the payee.
     func checkBraces(in text: String, of setting: String, _ fields: FieldReader) {
         guard let position = Self.strayBrace(in: text) else { return }
-        let problem =
+        fields.report(
+            setting,
             "has a brace at position \(position) that would be spoken; "
-            + "write a variable as {name}, with 1–32 of A-Z a-z 0-9 _ and no spaces"
-        // Prompts that were written before there were variables may have braces for other reasons.
-        if kind == .approve || kind == .speak || definition.hasFullPrompt
-            || !PromptTemplate.names(in: text).isEmpty
-        {
-            fields.report(setting, problem)
-        } else {
-            fields.document.warn(fields.path.appending(setting), problem)
-        }
+                + "write a variable as {name}, with 1–32 of A-Z a-z 0-9 _ and no spaces"
+        )
     }
 
     /// The position, from 1, of the first brace that belongs to no placeholder.

@@ -47,6 +47,20 @@ extension FlowSettings {
         self.call = call
     }
 
+    /// A flow in which one fixed key passes must say what it does about mailboxes.
+    ///
+    /// The suggested line is `on_machine`, because `drawn_digits` also needs other prompts.
+    func checkMailboxes(_ fields: FieldReader) {
+        guard kind == .approve || kind == .speak, !fields.has("drawn_digits") else { return }
+        let effect = kind == .approve ? "approve" : "hear the code"
+        fields.require(
+            "on_machine",
+            suggesting: #""hangup""#,
+            because: "without drawn_digits, a mailbox that plays a key's tone would \(effect). "
+                + #"drawn_digits: 3 is safest, with prompts that speak them; state "continue" for an IVR with its own "press 1""#
+        )
+    }
+
     /// What is wrong with the placeholders of a prompt in a flow with drawn digits.
     ///
     /// With `isOptional`, the instructions speak them.
@@ -81,11 +95,6 @@ extension FlowSettings {
     package var notes: [String] {
         let flow = definition
         var notes: [String] = []
-        if kind == .approve, flow.drawnDigits == nil {
-            notes.append(
-                "one fixed key approves, and a voicemail greeting can play its tone; set drawn_digits"
-            )
-        }
         if takesEntryPrompt, !flow.hasEntryPrompt {
             notes.append(
                 "keys are lost until the prompt has ended; move its instructions to entry_prompt"
@@ -101,14 +110,6 @@ extension FlowSettings {
         if flow.checker != nil, flow.fraudKey ?? "*" != "*" {
             notes.append(
                 "the end of a PIN that is typed too early can report fraud; set fraud_key to *"
-            )
-        }
-        let speaksMoney =
-            variableKinds?.values.contains(.money)
-            ?? PromptTemplate.variables(of: flow).contains("amount")
-        if decimalMark == nil, speaksMoney {
-            notes.append(
-                "8.850 EUR is spoken as 8850 euros; set decimal_mark to the one that your backend writes"
             )
         }
         return notes.map { "flows.\(name): \($0)" }

@@ -1,6 +1,6 @@
 import HTTP
 import Providers
-import Verification
+package import Verification
 
 extension FlowSettings {
     mutating func readVariables(_ fields: FieldReader) {
@@ -27,12 +27,40 @@ extension FlowSettings {
         newerSettings.append("variables \(fields.text("variables"))")
     }
 
+    /// The variables of all prompts, in all languages.
+    private var spokenVariables: [String] {
+        ([definition] + translations).flatMap { PromptTemplate.variables(of: $0) }
+    }
+
+    /// A payment's variables that some prompt speaks must be in `prompt` in every language, or opens would get 400.
+    func checkPaymentVariables(_ fields: FieldReader) {
+        for flow in [definition] + translations {
+            let isTranslation = flow.language != language
+            let place =
+                isTranslation
+                ? fields.path.appending("languages").appending(flow.language) : fields.path
+            let path = place.appending("prompt")
+            guard !fields.document.hasFinding(at: path) else { continue }
+            for name in flow.unheardPaymentVariables(among: spokenVariables) {
+                fields.document.report(
+                    path,
+                    "must contain {\(name)}, which the flow speaks elsewhere, or a caller would approve it unheard"
+                )
+            }
+        }
+    }
+
     /// Call it once all translations are read.
     func checkAmounts(_ fields: FieldReader) {
         let amounts = variableKinds?.filter { $1 == .money }.keys.sorted() ?? ["amount"]
-        if decimalMark != nil,
-            !PromptTemplate.variables(of: definition).contains(where: amounts.contains)
-        {
+        if spokenVariables.contains(where: amounts.contains) {
+            fields.require(
+                "decimal_mark",
+                suggesting: #"".""#,
+                because: "8.850 EUR could be spoken as 8.85 or as 8850 euros. "
+                    + #"State "." if your backend writes 12.50, and "," if it writes 12,50"#
+            )
+        } else if decimalMark != nil {
             fields.document.warn(
                 fields.path.appending("decimal_mark"),
                 "has no effect, since no prompt speaks money; declare that variable in variables"
@@ -82,6 +110,18 @@ extension FlowSettings {
                     "contains {\(name)}, which the flow's variables do not list"
                 )
             }
+        }
+    }
+}
+
+extension FlowDefinition {
+    /// Which of `amount` and `payee` are among these variables, although a call can verify without hearing them.
+    ///
+    /// In a `confirm` flow, the other channel shows the payment.
+    package func unheardPaymentVariables(among names: [String]) -> [String] {
+        guard kind != .confirm else { return [] }
+        return ["amount", "payee"].filter {
+            names.contains($0) && !PromptTemplate.variables(of: self, in: [.first]).contains($0)
         }
     }
 }

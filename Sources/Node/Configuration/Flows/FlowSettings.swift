@@ -34,7 +34,7 @@ package struct FlowSettings: Hashable, Sendable {
     package var protections = FlowProtections()
     /// `nil` if the flow declares no variables.
     package var variableKinds: [String: VariableKind]?
-    /// How the backend writes amounts; `nil` if it has not said.
+    /// How the backend writes amounts; a flow that speaks money has it.
     package var decimalMark: Character?
     /// Its translations then have instructions too.
     var setsEntryPrompt = false
@@ -96,7 +96,7 @@ extension FlowSettings {
     static func read(
         _ flows: FieldReader,
         allowing targets: TargetAllowList,
-        guessLimit: GuessLimit,
+        guessLimits: GuessLimitReader,
         checkers: [String]?
     ) -> [FlowSettings] {
         flows.names.map { name in
@@ -107,7 +107,7 @@ extension FlowSettings {
                 flows.object(name),
                 name: name,
                 allowing: targets,
-                guessLimit: guessLimit,
+                guessLimits: guessLimits,
                 checkers: checkers
             )
         }
@@ -121,7 +121,7 @@ extension FlowSettings {
         _ fields: FieldReader,
         name: String,
         allowing allowed: TargetAllowList,
-        guessLimit: GuessLimit,
+        guessLimits: GuessLimitReader,
         checkers: [String]?
     ) -> FlowSettings {
         var flow = FlowSettings(
@@ -145,8 +145,10 @@ extension FlowSettings {
         flow.readVariables(fields)
         flow.readPrompts(fields)
         flow.readTranslations(fields.object("languages"), needPrompt: fields.has("prompt"))
+        flow.checkPaymentVariables(fields)
         flow.checkAmounts(fields)
-        flow.protections = FlowProtections(reading: fields, shared: guessLimit)
+        flow.checkMailboxes(fields)
+        flow.protections = FlowProtections(reading: fields, guessLimits: guessLimits)
         if flow.protections.limits.fraudLockSeconds > 0, flow.definition.fraudKey == nil {
             fields.document.warn(
                 fields.path.appending("fraud_lock_seconds"),

@@ -27,7 +27,7 @@ package enum VoiceWarnings {
                 if let numbers = PiperLimits(language: language).wrongNumbers {
                     "Piper and some versions of espeak-ng cannot say \(numbers) in \(language), so verdict agi ends a call with such an amount"
                 } else if LanguageTag.primary(language) == "ja" {
-                    "espeak-ng, the default voice, cannot read the kanji of \(language)"
+                    "espeak-ng cannot read the kanji of \(language)"
                 } else {
                     "the speech command must choose its voice by {voice} or {language}, or \(language) gets English numbers"
                 }

@@ -117,6 +117,12 @@ final class FieldReader {
         document.report(path.appending(name), problem)
     }
 
+    /// Reports a missing setting that has no safe default; the message ends with the line to paste.
+    func require(_ name: String, suggesting value: String, because danger: String) {
+        guard !has(name) else { return }
+        report(name, "is missing: \(danger). Add: \(name): \(value),")
+    }
+
     func has(_ name: String) -> Bool { fields[name] != nil }
     /// The length of a list; `nil` if there is none.
     func count(of name: String) -> Int? {

@@ -2,7 +2,8 @@ import HTTP
 
 /// The file of `verdict agi`: all that a PBX knows of the cluster.
 package struct AGISettings: Sendable {
-    package static let defaultSpeech = [
+    /// The speech command of espeak-ng, which also apologises for a file that cannot be read.
+    package static let espeak = [
         "espeak-ng", "--stdin", "--stdout", "-b", "1", "-v", "{language}",
     ]
 
@@ -22,11 +23,23 @@ package struct AGISettings: Sendable {
         let path = fields.string("ca", default: "", problem: pathProblem)
         authority = path.isEmpty ? nil : file.resolve(path)
         secret = fields.string("secret", problem: SecretText.problem)
-        let words = fields.strings("speech").map(\.text)
+        speech = fields.strings("speech").map(\.text)
         if fields.count(of: "speech") == 0 { fields.report("speech", "must name a program") }
-        speech = words.isEmpty ? Self.defaultSpeech : words
+        fields.require(
+            "speech",
+            suggesting: "\(Self.espeak)",
+            because: "callers can mishear the fraud key in a robotic voice. "
+                + "Name a natural one, such as Piper, for real calls; the following suits only trials"
+        )
         fields.close()
         try document.finish()
+    }
+
+    /// Whether a file is meant for `verdict agi`; no other kind of file has the field `secret`.
+    package static func describes(_ file: ConfigurationFile) -> Bool {
+        guard let document = try? ConfigurationDocument(file, isSecret: true) else { return false }
+        let fields = FieldReader(document, document.root, at: .root)
+        return fields.has("secret") && fields.has("nodes")
     }
 
     private static func originProblem(_ text: String) -> String? {

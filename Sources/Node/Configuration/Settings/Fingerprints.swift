@@ -19,7 +19,9 @@ extension NodeConfiguration {
             "placement.move_leader": ["\(movesLeader)"],
             "digest.check_seconds": ["\(digestInterval?.components.seconds ?? 0)"],
         ]
-        if isBootstrapManual { values["bootstrap"] = ["manual"] }
+        if settings["bootstrap"] != nil {
+            values["bootstrap"] = [isBootstrapManual ? "manual" : "automatic"]
+        }
         if let kept = state.retention {
             values["state.retention_days"] = ["\(kept.retentionSeconds)"]
             values["state.forget_after_days"] = kept.forgetAfterSeconds.map { ["\($0)"] }

@@ -16,7 +16,11 @@ extension NodeConfiguration {
         dataDirectory = file.resolve(fields.string("data", problem: pathProblem))
         secretsFile = file.resolve(fields.string("secrets", problem: pathProblem))
 
-        isBootstrapManual = fields.choice("bootstrap", ["manual": true], default: false)
+        isBootstrapManual = fields.choice(
+            "bootstrap",
+            ["manual": true, "automatic": false],
+            default: true
+        )
 
         let placement = fields.object("placement")
         movesLeader = placement.flag("move_leader", default: true)
@@ -47,15 +51,14 @@ extension NodeConfiguration {
                 ? "must be a URL such as https://bank.example/ivr/, without a query" : nil
         }
         allowedTargets = TargetAllowList(prefixes.compactMap { .init($0.text) })
-        let subjects = fields.object("subjects")
-        guessLimit = GuessLimit(reading: subjects, default: NodeConfiguration.defaultGuessLimit)
-        subjects.close()
+        let guessLimits = GuessLimitReader(subjects: fields.object("subjects"))
+        guessLimit = guessLimits.shared
         let checkerSection = fields.object("checkers")
         checkers = CheckerSettings.read(checkerSection)
         flows = FlowSettings.read(
             fields.object("flows"),
             allowing: allowedTargets,
-            guessLimit: guessLimit,
+            guessLimits: guessLimits,
             // A tie-breaker has the same flows as the others, but needs no checker.
             checkers: prefersToLead || fields.has("checkers") ? checkerSection.names : nil
         )

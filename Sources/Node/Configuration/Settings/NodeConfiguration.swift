@@ -182,6 +182,7 @@ package struct NodeConfiguration: Sendable {
         applied.prefersToLead = newer.prefersToLead
         applied.dataMayMove = newer.dataMayMove
         applied.isBootstrapManual = newer.isBootstrapManual
+        applied.settings["bootstrap"] = newer.settings["bootstrap"]
         return applied
     }
 

@@ -56,7 +56,7 @@ package struct TLSSettings: Hashable, Sendable {
 }
 
 extension TLSSettings {
-    /// Reads `tls` and `peer_tls`, and warns of a port that is open to the network without them.
+    /// Reads `tls` and `peer_tls`, which a port beyond loopback must have, if only as `false`.
     init(reading fields: FieldReader, http: SocketAddress?, peer: SocketAddress?) {
         let document = fields.document
         func path(_ name: String, in section: FieldReader) -> String {
@@ -68,11 +68,14 @@ extension TLSSettings {
                 key: path("\(prefix)key", in: section)
             )
         }
-        self.http = fields.optionalObject("tls").map { section in
+        func section(_ name: String) -> FieldReader? {
+            fields.isFalse(name) ? nil : fields.optionalObject(name)
+        }
+        self.http = section("tls").map { section in
             defer { section.close() }
             return keyPair(section)
         }
-        self.peer = fields.optionalObject("peer_tls").map { section in
+        self.peer = section("peer_tls").map { section in
             defer { section.close() }
             let hasClient = section.has("client_certificate") || section.has("client_key")
             return Peer(
@@ -87,13 +90,24 @@ extension TLSSettings {
                 names: Self.readNames(section.object("names"))
             )
         }
-        if self.http == nil, http?.isLoopback == false {
-            document.warn(
-                .root.appending("http"),
-                "is not on loopback and has no TLS, so tokens and digits travel in the clear; set tls"
+        let advice =
+            "Name a certificate in it; the following suits only a closed, encrypted network"
+        if http?.isLoopback == false {
+            fields.require(
+                "tls",
+                suggesting: "false",
+                because:
+                    "http is not on loopback, so tokens and digits would travel in the clear. \(advice)"
             )
         }
-        if self.peer?.mode != .require, peer?.isLoopback == false {
+        guard peer?.isLoopback == false else { return }
+        fields.require(
+            "peer_tls",
+            suggesting: "false",
+            because:
+                "peer is not on loopback, so anyone who reaches it could write to the log. \(advice)"
+        )
+        if let mode = self.peer?.mode, mode != .require {
             document.warn(
                 .root.appending("peer"),
                 "is not on loopback and accepts plaintext, so anyone who reaches it can write to the log; "

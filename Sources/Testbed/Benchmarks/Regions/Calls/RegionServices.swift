@@ -16,7 +16,7 @@ final class RegionServices {
     private static let flows = """
         flows: {
             \(codeFlow): { kind: "code", proof: true, grace: 5 },
-            \(checkedFlow): { kind: "code", checker: "trial", proof: true, grace: 5 },
+            \(checkedFlow): { kind: "code", checker: "trial", max_failures: 100, proof: true, grace: 5 },
           },
         """
 
