@@ -465,7 +465,7 @@ let testTargets: [Target] = [
         in: .endToEnd,
         [
             "API", "Backup", "Digest", "HTTP", "Journal", "Providers", "Raft", "Replica", "Store",
-            "Text", "Verification", "Outbound",
+            "Text", "Verification", "Outbound", "Configuration",
         ],
         resources: [.copy("Inputs")]
     ),

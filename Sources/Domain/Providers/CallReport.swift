@@ -50,7 +50,11 @@ package struct CallReport: Sendable {
         guard CallID.isValid(value) else {
             throw .malformed(field: field, detail: "must be \(CallID.form)")
         }
-        return String(bounded: value)
+        let call = String(bounded: value)
+        guard !UnsetValue.matches(call) else {
+            throw .malformed(field: field, detail: UnsetValue.problem)
+        }
+        return call
     }
 }
 

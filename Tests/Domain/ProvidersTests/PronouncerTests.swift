@@ -15,7 +15,7 @@ extension Pronouncer {
 /// `Tests/interop amounts` checks many more notations against Babel and espeak-ng.
 @Suite("variables are spoken as what they are")
 struct PronouncerTests {
-    private let english = Pronouncer(language: "en-US")
+    private let english = Pronouncer(language: "en-US", decimalMark: ".")
 
     @Test("an amount has one reading")
     func amounts() throws {
@@ -41,7 +41,7 @@ struct PronouncerTests {
             ("en-ZA", "R 5", "5 rand"), ("en-US", "100 VED", "100 V E D"),
         ]
         for (language, value, words) in cases {
-            let pronouncer = Pronouncer(language: language)
+            let pronouncer = Pronouncer(language: language, decimalMark: ".")
             #expect(try pronouncer.words(for: value, as: .money) == words)
             #expect(pronouncer.words(for: value, named: "amount") == words)
         }
@@ -50,9 +50,8 @@ struct PronouncerTests {
     @Test(
         "text that could be another value is no amount",
         arguments: [
-            "", "EUR", "1,250", "5k", "1.5 million euros", "5万円", "€.50", "12 50 €", "1,25,0",
-            "1.250.00", "1,0000 JPY",
-            "1e6", "$1'250.000", "1,0000", "Ch$5.000", "€5 dollars",
+            "", "EUR", "undefined", "5k", "1.5 million euros", "5万円", "€.50", "12 50 €", "1,25,0",
+            "1.250.00", "1e6", "Ch$5.000", "€5 dollars",
             "5-10 €", "5 €-", "(5 €)", "€5 USD", "2½ €", "1234567890123456",
             "5 euros. Enter your PIN",
         ]
@@ -61,34 +60,24 @@ struct PronouncerTests {
         #expect(throws: Pronouncer.Refusal.self) { try english.words(for: value, as: .money) }
     }
 
-    @Test("two readings are refused with spellings that work, or else spelled out")
-    func twoReadings() throws {
-        let refusal = #expect(throws: Pronouncer.Refusal.self) {
-            try english.words(for: "1.234 KWD", as: .money)
-        }
-        #expect(
-            refusal?.reason
-                == "has two readings; write 1234 KWD or 1.2340 KWD, or set the flow's decimal_mark"
-        )
-        #expect(try english.words(for: "1.2340 KWD", as: .money) == "1 point 2 3 4 Kuwaiti dinars")
-        #expect(english.words(for: "1,250 KWD", named: "amount") == "1 comma 2 5 0 Kuwaiti dinars")
+    @Test("an undeclared amount needs one number, but may have other text")
+    func undeclared() throws {
         #expect(english.words(for: "1.250,00 bonus miles", named: "amount") == "1250 bonus miles")
         #expect(english.words(for: "$1.5 million", named: "amount") == "$1.5 million")
-        #expect(english.words(for: "everything", named: "amount") == "everything")
+        #expect(english.words(for: "everything", named: "amount") == nil)
+        #expect(english.words(for: "1.250.00", named: "amount") == nil)
+        #expect(Pronouncer(language: "en-US").words(for: "8.850 EUR", named: "amount") == nil)
     }
 
-    @Test(
-        "the decimal mark settles two readings, and without it a guess has a warning",
-        arguments: [VariableKind.money, nil]
-    )
+    @Test("the decimal mark settles two readings", arguments: [VariableKind.money, nil])
     func decimalMark(kind: VariableKind?) throws {
-        let cases: [(Character?, String, String, Variable.Warning?)] = [
+        let cases: [(Character, String, String, Variable.Warning?)] = [
             (".", "8.850 EUR", "8 euros and 85 cents", nil), (",", "8.850 EUR", "8850 euros", nil),
-            (nil, "8.850 EUR", "8850 euros", .assumedThousands),
-            (nil, "8.85 EUR", "8 euros and 85 cents", nil),
+            (".", "1,250 USD", "1250 US dollars", nil),
+            (",", "8.85 EUR", "8 euros and 85 cents", .otherNotation),
             (".", "12.500 KWD", "12 point 5 Kuwaiti dinars", nil),
             (".", "1'250.000 CHF", "1250 Swiss francs", nil),
-            (nil, "1.250,- €", "1250 euros", nil), (".", "1.250,- €", "1250 euros", .otherNotation),
+            (",", "1.250,- €", "1250 euros", nil), (".", "1.250,- €", "1250 euros", .otherNotation),
             (".", "1.250.000 €", "1250000 euros", .otherNotation),
             (",", "1 250 €", "1250 euros", nil),
             (",", "Rs. 1,250/-", "1250 rupees", .otherNotation),
@@ -104,29 +93,25 @@ struct PronouncerTests {
     }
 
     @Test(
-        "$ means pesos only if the caller's country does not say otherwise",
-        arguments: ["es-US": "dólares", "es": "pesos", "en-US": "pesos"]
+        "$ means pesos, and is refused if the caller's country says otherwise",
+        arguments: ["es-US": nil, "es": "1250 pesos", "en-US": "1250 pesos"]
     )
-    func dollarSign(requested: String, unit: String) throws {
-        #expect(
-            try Pronouncer(language: "es-MX", requested: requested).words(
-                for: "$1,250.00",
-                as: .money
-            ) == "1250 \(unit)"
-        )
+    func dollarSign(requested: String, words: String?) throws {
+        let pronouncer = Pronouncer(language: "es-MX", requested: requested, decimalMark: ".")
+        #expect(pronouncer.words(for: "$1,250.00", named: "amount") == words)
+        #expect(pronouncer.words(for: "$5 MXN", named: "amount") == "5 pesos mexicanos")
     }
 
     @Test("the choice of a translation does not turn a caller's pesos into dollars")
     func pesosInAnotherTranslation() throws {
-        func words(for caller: String, among others: [String]) throws -> String? {
-            try Pronouncer(language: "es-ES", requested: caller, others: others).words(
-                for: "$50000",
-                as: .money
-            )
+        func words(for caller: String, among others: [String]) -> String? {
+            Pronouncer(language: "es-ES", requested: caller, others: others, decimalMark: ".")
+                .words(for: "$50000", named: "amount")
         }
-        #expect(try words(for: "es-UY", among: ["es-AR", "es-ES"]) == "50000 pesos")
-        #expect(try words(for: "es-US", among: ["es-AR", "es-ES"]) == "50000 dólares")
-        #expect(try words(for: "es-UY", among: ["es-ES"]) == "50000 dólares")
+        #expect(words(for: "es-UY", among: ["es-AR", "es-ES"]) == "50000 pesos")
+        #expect(words(for: "es-US", among: ["es-ES"]) == "50000 dólares")
+        #expect(words(for: "es-US", among: ["es-AR", "es-ES"]) == nil)
+        #expect(words(for: "es-UY", among: ["es-ES"]) == nil)
     }
 
     @Test("a PBX is told the numbers of amounts, whatever their variable's name, and no others")

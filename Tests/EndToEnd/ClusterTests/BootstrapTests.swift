@@ -5,10 +5,11 @@ import HTTP
 import Testing
 
 extension LocalCluster {
-    fileprivate func addSetting(at some: [Int]) throws {
+    /// Leaves the setting to its default.
+    fileprivate func removeSetting(at some: [Int]) throws {
         for node in some {
             try edit(configuration(of: node)) {
-                $0.replacingFirst("cluster: \"", with: "bootstrap: \"manual\", cluster: \"")
+                $0.replacing(/bootstrap: .*/, with: "")
             }
         }
     }
@@ -23,9 +24,9 @@ extension LocalCluster {
         try command("status", "--cluster", clusterFile).output
     }
 
-    /// Founds the cluster with the setting, and opens the attempt `va_1`.
+    /// Founds the cluster with the command, and opens the attempt `va_1`.
     fileprivate func found() throws {
-        try addSetting(at: numbers)
+        try removeSetting(at: numbers)
         for node in numbers { try start(node) }
         let run = try bootstrap()
         try #require(run.status == 0, "\(run)")
@@ -71,7 +72,7 @@ extension ClusterTests {
         @Test("the command names a node that is down, and can be repeated")
         func nodeDown() throws {
             try withCluster(starts: false) { cluster in
-                try cluster.addSetting(at: cluster.numbers)
+                try cluster.removeSetting(at: cluster.numbers)
                 #expect(try cluster.bootstrap(seconds: 1).status == 3)
                 for node in [1, 2] { try cluster.start(node) }
                 try eventually("the status names the node") {
@@ -85,10 +86,10 @@ extension ClusterTests {
             }
         }
 
-        @Test("a reload adds the setting, and the status names a node that lacks it")
+        @Test("a reload removes the setting, and the status names a node that keeps it")
         func reload() throws {
             try withCluster { cluster in
-                try cluster.addSetting(at: [1, 2])
+                try cluster.removeSetting(at: [1, 2])
                 for node in [1, 2] {
                     let run = try cluster.command("reload", "\(cluster.child(node).process)")
                     #expect(run.status == 0 && !run.errors.contains("restart"), "\(run)")
@@ -149,14 +150,14 @@ extension ClusterTests {
             }
         }
 
-        @Test("a new member has the setting, and needs no bootstrap", arguments: [true, false])
+        @Test("a new member needs no bootstrap", arguments: [true, false])
         func newMember(joins: Bool) throws {
             try withCluster(starts: false) { cluster in
                 try cluster.found()
                 try #require(
                     try cluster.command("local", "prepare", "--dir", cluster.directory).status == 0
                 )
-                #expect(try cluster.text(cluster.configuration(of: 4)).contains("bootstrap"))
+                #expect(try !cluster.text(cluster.configuration(of: 4)).contains("automatic"))
                 try cluster.start(4, joining: joins)
                 let added = try cluster.command(
                     ["member", "add", "--node", "4", "--cluster", cluster.clusterFile]

@@ -189,8 +189,8 @@ extension ClusterTests {
                     flows: {
                       pin: { kind: "code", digits: 1 },
                       push: { kind: "confirm" },
-                      read: { kind: "speak", digits: 4, code_prompt: "In 2026, 1 code: {code}." },
-                      wire: { kind: "approve", approve_key: "7", fraud_key: "1",
+                      read: { kind: "speak", on_machine: "continue", digits: 4, code_prompt: "In 2026, 1 code: {code}." },
+                      wire: { kind: "approve", on_machine: "continue", approve_key: "7", fraud_key: "1",
                         prompt: "{fraud_key} stops {order}, {approve_key} sends it." },
                     """
                 try cluster.edit(cluster.configuration(of: 1)) {

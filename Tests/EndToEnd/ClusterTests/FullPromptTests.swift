@@ -6,7 +6,7 @@ extension ClusterTests {
     @Suite("payments that take a PIN")
     struct FullPrompts {
         private let flow = """
-            wire: { kind: 'code', checker: 'bank', digits: 4, full_prompt: true, fraud_key: '9', proof: true,
+            wire: { kind: 'code', checker: 'bank', digits: 4, full_prompt: true, fraud_key: '9', proof: true, decimal_mark: '.',
             prompt: 'To pay {amount} to {payee}, enter your PIN.' }
             """
         private let variables = #""variables":{"amount":"9000 Euro","payee":"Shop"},"#

@@ -170,8 +170,8 @@ extension ClusterTests {
                     (["otp"], 0, "Your code is 1, 2, 3, 4, 5, 6."),
                     (["login"], 0, "Please wait a moment."),
                     (
-                        ["payment", "--variable", "amount=1.250 KWD"], 2,
-                        "variables.amount: has two readings"
+                        ["payment", "--variable", "amount=5k"], 2,
+                        "variables.amount: has an unknown currency"
                     ),
                     (["logon"], 2, "no flow logon"),
                 ]

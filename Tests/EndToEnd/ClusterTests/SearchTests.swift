@@ -105,7 +105,7 @@ extension ClusterTests {
         @Test("a timed lock says when it ends, and ends by itself")
         func timed() throws {
             try withCluster(nodes: 1, starts: false) { cluster in
-                try cluster.start(subjects: "max_failures: 1, lock_seconds: 3600")
+                try cluster.start(subjects: "max_failures: 1, lock_seconds: 3600, max_locks: 0")
                 try cluster.begin("va_1", Self.ada)
                 try cluster.guess("000000", "va_1")
                 let state = try cluster.subject("ada")

@@ -14,7 +14,7 @@ extension ClusterTests {
                 try clock.advance(hours: 1)
                 try cluster.configure(checker: checker, at: [1, 2])
                 let newer =
-                    "pin: { kind: 'code', checker: 'bank' }, guarded: { kind: 'code', max_failures: 2 }"
+                    "pin: { kind: 'code', checker: 'bank' }, guarded: { kind: 'code', require_subject: false, max_failures: 2 }"
                 try cluster.add(flows: newer, at: [1, 2])
                 try cluster.add(flows: "guarded: { kind: 'code' }", at: [3])
                 for node in cluster.numbers {

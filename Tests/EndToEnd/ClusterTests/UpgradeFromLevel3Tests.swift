@@ -44,7 +44,10 @@ extension ClusterTests {
         private func prepare(_ cluster: LocalCluster, for old: OldRelease) throws -> Services {
             try old.adopt(cluster)
             // A refused open is not in the log, so its repeat needs the flow.
-            try cluster.add(flows: "guarded: { kind: 'code', max_failures: 2, lock_seconds: 0 }")
+            try cluster.add(
+                flows:
+                    "guarded: { kind: 'code', require_subject: false, max_failures: 2, lock_seconds: 0 }"
+            )
             return try Services(for: cluster)
         }
 
@@ -172,7 +175,7 @@ extension ClusterTests {
                 try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
                 try cluster.start(
                     flows:
-                        "capped: { kind: 'code', max_failures: 1, lock_seconds: 1, max_locks: 2 }"
+                        "capped: { kind: 'code', require_subject: false, max_failures: 1, lock_seconds: 1, max_locks: 2 }"
                 )
                 try old.expectRecordedResponses(cluster, containing: "/old_proof_")
                 let right = #"{"event":"digits","digits":"482913","channel":"web"}"#

@@ -35,7 +35,7 @@ struct CauseTests {
         }
         try cluster.start(
             flows: """
-                pin: { kind: 'code', checker: 'bank' }, strict: { kind: 'code', max_failures: 1, tries: 1 },
+                pin: { kind: 'code', checker: 'bank' }, strict: { kind: 'code', require_subject: false, max_failures: 1, tries: 1 },
                 help: { kind: 'code', agent_key: '0', agent_url: 'https://bank.example/agent' }
                 """
         )

@@ -18,7 +18,7 @@ private final class Bank {
         cluster = try VirtualCluster(nodes: nodes, timers: VirtualCluster.quickTimers)
         setClocks(off: 0)
         try edit("flows: {", to: "state: { \(state) }, flows: {")
-        let limit = "max_failures: 1, lock_seconds: 172800"
+        let limit = "max_failures: 1, lock_seconds: 172800, max_locks: 0, require_subject: false"
         try edit("kind: \"approve\",", to: "kind: 'approve', fraud_lock_seconds: 172800,")
         try cluster.start(flows: "proved: { kind: 'code', proof: true, \(limit) }")
     }

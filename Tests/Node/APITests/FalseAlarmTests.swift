@@ -192,7 +192,10 @@ struct FalseAlarmTests {
     @Test("a locked person who asks again and again")
     func lockedSubject() throws {
         try withCluster(nodes: 1, starts: false) { cluster in
-            try cluster.start(flows: "pin: { kind: 'code', max_failures: 2, lock_seconds: 900 }")
+            try cluster.start(
+                flows:
+                    "pin: { kind: 'code', require_subject: false, max_locks: 0, max_failures: 2, lock_seconds: 900 }"
+            )
             try cluster.begin("va_0", flow: "pin", #""subject":"ann","#)
             for digits in ["000001", "000002"] {
                 try cluster.report(

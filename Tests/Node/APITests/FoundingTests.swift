@@ -32,10 +32,11 @@ extension VirtualCluster {
         try awaitReady()
     }
 
-    fileprivate func addSetting(at some: [Int]) throws {
+    /// Leaves the setting to its default.
+    fileprivate func removeSetting(at some: [Int]) throws {
         for node in some {
             try edit(configuration(of: node)) {
-                $0.replacingFirst("cluster:", with: #"bootstrap: "manual", cluster:"#)
+                $0.replacingFirst(#"bootstrap: "automatic","#, with: "")
             }
         }
     }
@@ -45,9 +46,9 @@ extension VirtualCluster {
         replicas.run(for: .seconds(10))
     }
 
-    /// Founds the cluster with the setting, and cancels the attempt `va_1`.
+    /// Founds the cluster with a bootstrap, and cancels the attempt `va_1`.
     fileprivate func found() throws {
-        try addSetting(at: numbers)
+        try removeSetting(at: numbers)
         try startWaiting()
         try #require(try operate("bootstrap", at: 1).status == 200)
         try awaitReady()
@@ -75,7 +76,7 @@ extension VirtualCluster {
 
 @Suite("a cluster is founded once")
 struct FoundingTests {
-    @Test("without the setting, nodes found their cluster, and a bootstrap changes nothing")
+    @Test("with automatic, nodes found their cluster, and a bootstrap changes nothing")
     func automatic() throws {
         try withCluster { cluster in
             let refusal = try cluster.operate("bootstrap", at: 2)
@@ -107,7 +108,7 @@ struct FoundingTests {
     @Test("one finding, the 503 and the log name the disks before the command")
     func advice() throws {
         try withCluster(starts: false) { cluster in
-            try cluster.addSetting(at: cluster.numbers)
+            try cluster.removeSetting(at: cluster.numbers)
             try cluster.startWaiting()
             let findings = try cluster.findings(at: 2)
             #expect(findings.map { "\($0.severity) \($0.code)" } == ["critical not_founded"])
@@ -122,7 +123,7 @@ struct FoundingTests {
     @Test("a waiting node acknowledges no callback, which would vanish with its directory")
     func queuesNothing() throws {
         try withCluster(starts: false) { cluster in
-            try cluster.addSetting(at: cluster.numbers)
+            try cluster.removeSetting(at: cluster.numbers)
             try cluster.startWaiting()
             let status = ["CallStatus": "completed", "CallbackSource": "call-progress-events"]
             #expect(try Phone(cluster, "va_1", call: "CA1", at: 1).post("", status).status == 503)
@@ -135,7 +136,7 @@ struct FoundingTests {
     )
     func silentFounder() throws {
         try withCluster(starts: false) { cluster in
-            try cluster.addSetting(at: cluster.numbers)
+            try cluster.removeSetting(at: cluster.numbers)
             try cluster.startWaiting()
             cluster.kill(3)
             let findings = try cluster.findings()
@@ -173,7 +174,7 @@ struct FoundingTests {
     )
     func restart(node: Int, afterMilliseconds: Int) throws {
         try withCluster(starts: false) { cluster in
-            try cluster.addSetting(at: cluster.numbers)
+            try cluster.removeSetting(at: cluster.numbers)
             try cluster.startWaiting()
             let result = cluster.replicas.with(0) { $0.bootstrap(at: cluster.replicas.now) }
             #expect(result == .founded)
@@ -203,10 +204,10 @@ struct FoundingTests {
         }
     }
 
-    @Test("a reload adds the setting, and the findings name a node that lacks it")
+    @Test("a reload removes the setting, and the findings name a node that keeps it")
     func reload() throws {
         try withCluster { cluster in
-            try cluster.addSetting(at: cluster.numbers)
+            try cluster.removeSetting(at: cluster.numbers)
             for node in [1, 2] { try cluster.reload(node) }
             let findings = try cluster.findings()
             #expect(findings.map { "\($0.code) \($0.node ?? 0)" } == ["configuration_differs 3"])

@@ -41,7 +41,8 @@ struct IVRTests {
             try cluster.add(clients: ["web": "scopes: ['report']"])
             let agent = Phone.verifiedTarget + "/agent"
             try cluster.start(
-                flows: "helped: { kind: 'speak', agent_url: '\(agent)', agent_key: '*' }"
+                flows:
+                    "helped: { kind: 'speak', on_machine: 'continue', agent_url: '\(agent)', agent_key: '*' }"
             )
             let same = try cluster.post(
                 "va_1",

@@ -13,7 +13,8 @@ struct ListeningTests {
         "'approve', drawn_digits: 3", "'speak'", "'speak', fraud_key: '9'",
         "'speak', drawn_digits: 3, fraud_key: '9'",
     ]
-    private static let otp = "otp9: { kind: 'speak', fraud_key: '9', fraud_lock_seconds: 86400 }"
+    private static let otp =
+        "otp9: { kind: 'speak', on_machine: 'continue', fraud_key: '9', fraud_lock_seconds: 86400 }"
 
     @Test("a key counts from the moment that a built-in prompt names it", arguments: providerNames)
     func namedKeys(platform: String) throws {
@@ -21,7 +22,7 @@ struct ListeningTests {
             let vendor = try Vendor(platform, in: cluster) { $0 }
             let translations = Self.languages.dropFirst().map { "\($0): {}" }.joined(separator: ",")
             let flows = Self.kinds.enumerated().map {
-                "f\($0): { kind: \($1), languages: { \(translations) } }"
+                "f\($0): { kind: \($1), on_machine: 'continue', languages: { \(translations) } }"
             }
             try cluster.start(flows: flows.joined(separator: ","))
             for (number, kind) in Self.kinds.enumerated() {
@@ -194,7 +195,7 @@ struct ListeningTests {
                 .split(separator: " ").map { "'\($0)': { prompt: 'Pay {amount}.' }" }
             try cluster.start(
                 flows:
-                    "pay: { kind: 'approve', prompt: 'Pay {amount}.', languages: { \(languages.joined(separator: ",")) } }"
+                    "pay: { kind: 'approve', on_machine: 'continue', decimal_mark: '.', prompt: 'Pay {amount}.', languages: { \(languages.joined(separator: ",")) } }"
             )
             let rows = [
                 ("es-419", "es-MX"), ("es", "es-ES"), ("es-MX", "es-MX"), ("fr", "fr-FR"),
@@ -204,12 +205,13 @@ struct ListeningTests {
                 ("es_MX_#u-fw-mon-ms-metric-mu-celsius", "es-MX"),
             ]
             for (number, (asked, given)) in rows.enumerated() {
-                let body = #"{"flow":"pay","language":"\#(asked)","variables":{"amount":"$100"}}"#
+                let body = #"{"flow":"pay","language":"\#(asked)","variables":{"amount":"9 USD"}}"#
                 let first = try cluster.open("va_\(number)", at: 1, body: body).text
                 #expect(first.contains(#""language":"\#(given)""#), "\(asked): \(first)")
+                let sign = body.replacing("9 USD", with: "$9")
                 #expect(
-                    first.contains("could mean pesos")
-                        == ["es-419", "es", "es__#u-ms-metric"].contains(asked),
+                    try cluster.open("sign_\(number)", at: 1, body: sign).status
+                        == (["es-419", "es", "es__#u-ms-metric"].contains(asked) ? 400 : 201),
                     "\(asked)"
                 )
                 #expect(try cluster.open("va_\(number)", at: 1, body: body).text == first)
@@ -228,7 +230,7 @@ struct ListeningTests {
         ]
         try withCluster(nodes: 1, starts: false) { cluster in
             let flows = rows.enumerated().map {
-                "f\($0): { kind: 'approve', language: '\($1.own)', prompt: 'Pay?', "
+                "f\($0): { kind: 'approve', on_machine: 'continue', language: '\($1.own)', prompt: 'Pay?', "
                     + "languages: { '\($1.other)': { prompt: 'Pay?' } } }"
             }
             try cluster.start(flows: flows.joined(separator: ","))
@@ -244,7 +246,8 @@ struct ListeningTests {
     func fullWidthComma() throws {
         try withCluster(nodes: 1, starts: false) { cluster in
             try cluster.start(
-                flows: "pay: { kind: 'approve', prompt: '{card}，{sum}，7，{sum}元，费1，500元' }"
+                flows:
+                    "pay: { kind: 'approve', on_machine: 'continue', prompt: '{card}，{sum}，7，{sum}元，费1，500元' }"
             )
             let body = #"{"flow":"pay","variables":{"card":"4","sum":"500"}}"#
             _ = try cluster.open("va_1", at: 1, body: body)

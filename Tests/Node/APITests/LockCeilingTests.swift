@@ -14,7 +14,9 @@ extension VirtualCluster {
                 $0.replacingFirst("flows: {", with: "subjects: { \(Self.limit) }, flows: {")
             }
         }
-        try start(flows: "pin: { kind: 'code', \(isShared ? "" : Self.limit) }")
+        try start(
+            flows: "pin: { kind: 'code', require_subject: true, \(isShared ? "" : Self.limit) }"
+        )
     }
 
     fileprivate func enter(_ entries: [String], in flow: String = "pin") throws {
@@ -87,24 +89,6 @@ struct LockCeilingTests {
             cluster.supportedLevel = .eight
             try cluster.startWithCeiling(isShared: false)
             for _ in 0..<4 { #expect(try cluster.lockAndWait()) }
-        }
-    }
-
-    @Test(
-        "a checker's flow without a ceiling gets a note",
-        arguments: [
-            ("", false), ("max_failures: 5", false), ("lock_seconds: 900", true),
-            ("max_failures: 0", true), ("lock_seconds: 900, max_locks: 4", false),
-        ]
-    )
-    func note(settings: String, hasNote: Bool) throws {
-        try withCluster(nodes: 1, starts: false) { cluster in
-            try cluster.configureChecker()
-            try cluster.add(
-                flows:
-                    "pin: { kind: 'code', checker: 'bank', \(settings) }, once: { kind: 'code', lock_seconds: 900 }"
-            )
-            #expect(try cluster.settings(of: 1).notesOnGuesses.count == (hasNote ? 1 : 0))
         }
     }
 

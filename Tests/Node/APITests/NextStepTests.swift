@@ -32,8 +32,9 @@ struct NextStepTests {
     func fraction(level: FeatureLevel) throws {
         try withCluster(nodes: 1, starts: false) { cluster in
             cluster.supportedLevel = level
-            let flow = "kind: 'approve', prompt: 'Pay {amount}?'"
-            try cluster.start(flows: "marked: { \(flow), decimal_mark: '.' }, plain: { \(flow) }")
+            let flow =
+                "kind: 'approve', on_machine: 'continue', decimal_mark: '.', prompt: 'Pay {amount}?'"
+            try cluster.start(flows: "marked: { \(flow) }")
             let doubtful = ["12.500 JPY", "12.000 JPY", "0.5 KRW"]
             for (number, amount) in (doubtful + ["12,500 JPY", "1250.00 JPY", "12.500 EUR"])
                 .enumerated()
@@ -46,13 +47,6 @@ struct NextStepTests {
                     "\(open.text)"
                 )
             }
-            let notes = try cluster.settings(of: 1).flows.map(\.notes).joined().filter {
-                $0.contains("decimal_mark")
-            }
-            #expect(
-                notes.contains { $0.hasPrefix("flows.plain") }
-                    && !notes.contains { $0.hasPrefix("flows.marked") }
-            )
         }
     }
 }

@@ -9,10 +9,10 @@ struct PaymentTests {
     init() throws {
         cluster = try VirtualCluster(nodes: 1, timers: VirtualCluster.quickTimers)
         try cluster.configureChecker()
-        let payment = "kind: 'code', full_prompt: true, prompt: 'Pay {amount}?'"
+        let payment = "kind: 'code', decimal_mark: '.', full_prompt: true, prompt: 'Pay {amount}?'"
         try cluster.start(
             flows: """
-                nine: { \(payment), fraud_key: '9' }, star: { \(payment), fraud_key: '*', decimal_mark: '.' },
+                nine: { \(payment), fraud_key: '9' }, star: { \(payment), fraud_key: '*' },
                 pin: { \(payment), fraud_key: '*', checker: 'bank' }
                 """
         )
@@ -21,7 +21,7 @@ struct PaymentTests {
     private func open(_ flow: String, code: String = "482913") throws -> String {
         let challenge = flow == "pin" ? "" : #""challenge":{"digits":"\#(code)"},"#
         let body =
-            #"{"flow":"\#(flow)","subject":"ann",\#(challenge)"variables":{"amount":"8.850 EUR"}}"#
+            #"{"flow":"\#(flow)","subject":"ann",\#(challenge)"variables":{"amount":"8,85 EUR"}}"#
         return try cluster.open(flow, at: 1, body: body).text
     }
 
@@ -39,17 +39,17 @@ struct PaymentTests {
         )?.1
     }
 
-    @Test("a retry has the first open's warning, also once the flow has a decimal mark")
+    @Test("a retry has the first open's warning, also once the flow has another decimal mark")
     func warning() throws {
         let first = try open("nine")
-        #expect(first.contains(/"warnings":\["variables.amount .*thousands.*decimal_mark"\]/))
-        #expect(try !open("star").contains("warnings"))
+        #expect(first.contains(/"warnings":\["variables.amount does not follow .*decimal_mark/))
         try cluster.edit(cluster.configuration(of: 1)) {
-            $0.replacingFirst("nine: {", with: "nine: { decimal_mark: '.',")
+            $0.replacing("decimal_mark: '.'", with: "decimal_mark: ','")
         }
         try cluster.start(1)
         try cluster.awaitReady()
         #expect(try open("nine") == first)
+        #expect(try !open("star").contains("warnings"))
     }
 
     @Test(

@@ -167,7 +167,9 @@ struct SupportTests {
             try cluster.add(clients: [
                 "support": "scopes: ['unlock']", "auditor": "scopes: ['read']",
             ])
-            try cluster.start(flows: "pay: { kind: 'approve', fraud_lock_seconds: 600 }")
+            try cluster.start(
+                flows: "pay: { kind: 'approve', on_machine: 'continue', fraud_lock_seconds: 600 }"
+            )
             _ = try cluster.open("va_1", at: 1, body: #"{"flow":"pay","subject":"ann"}"#)
             let phone = Phone(cluster, "va_1")
             try phone.post()

@@ -93,7 +93,7 @@ extension VirtualCluster {
     }
 
     fileprivate func retireOTP(at some: [Int]) throws {
-        try reload(some, replacing: #"otp: { kind: "speak" },"#, with: "")
+        try reload(some, replacing: #"otp: { kind: "speak", on_machine: "continue" },"#, with: "")
     }
 
     fileprivate func followers() throws -> [Int] {
@@ -413,7 +413,11 @@ struct WebhookReloadTests {
         try withCluster(starts: false) { cluster in
             try cluster.start(webhook: "flows: ['app']")
             try cluster.openMany(20, flow: "otp", at: 1)
-            try cluster.reload(cluster.numbers, replacing: #"otp: { kind: "speak" },"#, with: "")
+            try cluster.reload(
+                cluster.numbers,
+                replacing: #"otp: { kind: "speak", on_machine: "continue" },"#,
+                with: ""
+            )
             cluster.replicas.run(for: .seconds(11))
             try cluster.decide("own", flow: "app")
             #expect(cluster.posted() == ["own"])

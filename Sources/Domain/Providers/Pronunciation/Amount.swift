@@ -14,13 +14,13 @@ struct Amount {
     /// `nil` if there is none, or the text around the number is something else.
     private let currency: Currency?
     private let language: SpokenLanguage
-    private var readings: [DecimalNumber] = []
+    private let value: DecimalNumber
     private(set) var warning: Variable.Warning?
 
     /// The caller's language is no guide to the value, since backends format amounts in their own locale.
     init(
         _ text: String,
-        decimalMark: Character?,
+        decimalMark: Character,
         in language: SpokenLanguage,
         dollarSign: DollarSign
     ) throws(Pronouncer.Refusal) {
@@ -55,40 +55,58 @@ struct Amount {
         (self.text, isNegative, self.number, self.language) = (text, sign != nil, number, language)
         (before, after) = (Self.joined([String(prefix)]), Self.joined([String(suffix)]))
         currency = Currency(before: before, after: after, in: language, dollarSign: dollarSign)
-        read(with: decimalMark, isWhole: isWhole && currency?.hasThirdDecimal != true)
-        guard !readings.isEmpty || number.allSatisfy({ $0.isDigit || ".,".contains($0) }) else {
-            throw number.lowercased().contains("e")
-                ? .init("must be one number without an exponent, such as 1250.50 EUR")
-                : Self.malformed
+        guard dollarSign != .unclear || before + after != "$" else {
+            throw .init(
+                "has a $ that could mean pesos or dollars; use an ISO 4217 code, as in 1250.50 USD"
+            )
         }
-        if readings.count != 1 { warning = .unreadable }
+        (value, warning) = try Self.read(
+            number,
+            with: decimalMark,
+            isWhole: isWhole && currency?.hasThirdDecimal != true,
+            of: currency
+        )
         // 12.000 JPY has no fraction left, and is as likely to mean thousands as 12.500 JPY.
         let (integer, decimal) = DecimalNumber.readings(of: number)
-        if currency?.hasMinorUnit == false, let decimal, readings == [decimal],
-            integer != nil || !decimal.fraction.isEmpty
+        if currency?.hasMinorUnit == false, value == decimal,
+            integer != nil || !value.fraction.isEmpty
         {
             warning = warning ?? .noMinorUnit
         }
-        if dollarSign == .unclear, before + after == "$" { warning = warning ?? .assumedDollars }
     }
 
-    private mutating func read(with mark: Character?, isWhole: Bool) {
+    /// The decimal mark decides between two readings.
+    private static func read(
+        _ number: Substring,
+        with mark: Character,
+        isWhole: Bool,
+        of currency: Currency?
+    ) throws(Pronouncer.Refusal) -> (DecimalNumber, Variable.Warning?) {
         let (usual, decimal) = DecimalNumber.readings(of: number)
         let rare =
             decimal == nil || currency?.hasThirdDecimal == true
             ? nil : DecimalNumber.rareInteger(number, mayGroupByFour: currency?.isEastAsian ?? true)
-        readings = [usual ?? rare, decimal].compactMap(\.self)
-        guard let separator = number.last(where: { !$0.isDigit }) else { return }
-        if let mark, readings.count == 2 {
-            let isDecimal = separator == mark && !isWhole
-            readings = [readings[isDecimal ? 1 : 0]]
-            if !isDecimal, separator == mark || usual == nil { warning = .otherNotation }
-        } else if let mark, (separator == mark) != (decimal != nil) {
-            warning = .otherNotation
-        } else if let usual, decimal != nil, currency?.hasThirdDecimal == false {
-            // This released reading can only overstate.
-            (readings, warning) = ([usual], .assumedThousands)
+        let separator = number.last { !$0.isDigit }
+        switch (usual ?? rare, decimal) {
+        case (let integer?, let decimal?):
+            if separator == mark, !isWhole { return (decimal, nil) }
+            return (integer, separator == mark || usual == nil ? .otherNotation : nil)
+        case (let integer?, nil): return (integer, separator == mark ? .otherNotation : nil)
+        case (nil, let decimal?): return (decimal, separator == mark ? nil : .otherNotation)
+        case (nil, nil): throw refusal(of: number)
         }
+    }
+
+    private static func refusal(of number: Substring) -> Pronouncer.Refusal {
+        if number.lowercased().contains("e") {
+            return .init("must be one number without an exponent, such as 1250.50 EUR")
+        }
+        guard number.allSatisfy({ $0.isDigit || ".,".contains($0) }),
+            number.count(where: \.isDigit) > DecimalNumber.maxDigits
+        else { return malformed }
+        return .init(
+            "must be one number with at most \(DecimalNumber.maxDigits) digits on each side of its decimal mark; round it"
+        )
     }
 
     var hasCurrency: Bool { currency != nil }
@@ -103,37 +121,13 @@ struct Amount {
         }
     }
 
-    func requireOneReading() throws(Pronouncer.Refusal) {
-        guard !readings.isEmpty else {
-            throw number.count(where: \.isDigit) > DecimalNumber.maxDigits
-                ? .init(
-                    "must be one number with at most \(DecimalNumber.maxDigits) digits on each side of its decimal mark; round it"
-                )
-                : Self.malformed
-        }
-        guard readings.count == 1 else {
-            let spellings = readings.map {
-                Self.joined([before, (isNegative ? "-" : "") + $0.safeSpelling, after])
-            }
-            throw .init(
-                "has two readings; write \(spellings.joined(separator: " or ")), or set the flow's decimal_mark"
-            )
-        }
-    }
-
-    /// Unknown text stays as it is, and a number without exactly one reading is spelled with its separators.
+    /// Unknown text stays as it is.
     var words: String {
         let vocabulary = Vocabulary(language)
-        func spelled(_ digits: some StringProtocol) -> [String] {
-            digits.map { $0.isDigit ? String($0) : vocabulary[$0 == "," ? .comma : .dot] }
-        }
         func unit(_ count: String?) -> String {
             currency?.name(in: language, after: count) ?? after
         }
         var words = [isNegative ? vocabulary[.minus] : "", currency == nil ? before : ""]
-        guard readings.count == 1, let value = readings.first else {
-            return Self.joined(words + spelled(number) + [unit(nil)])
-        }
         // Voices know phrases such as $1.5 million, which have no grouping to misread.
         if hasUnknownText, text.contains(number), number.hasPrefix(value.whole),
             number.count <= value.whole.count + 3
@@ -149,10 +143,8 @@ struct Amount {
                 value.whole, unit(value.whole), vocabulary[.and], "\(cents)", name,
             ]
         } else {
-            words +=
-                [value.whole, vocabulary.decimalSeparator] + spelled(value.fraction) + [
-                    unit(nil)
-                ]
+            words += [value.whole, vocabulary.decimalSeparator]
+            words += value.fraction.map(String.init) + [unit(nil)]
         }
         return Self.joined(words)
     }

@@ -1,7 +1,7 @@
 /// What a bare `$` means in a call.
 enum DollarSign {
     case dollars, pesos
-    /// The prompt's country and the caller's differ in it; dollars can only overstate.
+    /// The prompt's country and the caller's differ in it.
     case unclear
 
     /// `others` are the translations that the caller could have got instead.

@@ -44,9 +44,4 @@ struct DecimalNumber: Equatable {
         self.fraction = String(fraction.reversed().drop { $0 == "0" }.reversed())
         guard max(whole.count, self.fraction.count) <= Self.maxDigits else { return nil }
     }
-
-    /// A spelling with one reading: it never has exactly three decimals.
-    var safeSpelling: String {
-        fraction.isEmpty ? whole : "\(whole).\(fraction)\(fraction.count == 3 ? "0" : "")"
-    }
 }

@@ -45,21 +45,15 @@ package struct Pronouncer: Sendable {
         let text = Self.normalized(words)
         switch kind {
         case nil where variable.name == "amount", .money:
-            let isStrict = kind != nil || decimalMark != nil
-            do throws(Refusal) {
-                let amount = try Amount(
-                    text,
-                    decimalMark: decimalMark,
-                    in: language,
-                    dollarSign: dollarSign
-                )
-                if kind != nil { try amount.requireKnownCurrency() }
-                if isStrict { try amount.requireOneReading() }
-                (words, variable.warning) = (amount.words, amount.warning)
-            } catch {
-                if isStrict { throw error }
-                variable.warning = .unreadable
-            }
+            guard let decimalMark else { throw Refusal("needs the flow's decimal_mark") }
+            let amount = try Amount(
+                text,
+                decimalMark: decimalMark,
+                in: language,
+                dollarSign: dollarSign
+            )
+            if kind != nil { try amount.requireKnownCurrency() }
+            (words, variable.warning) = (amount.words, amount.warning)
         case .name:
             guard text.count <= Self.maxNameLength else {
                 throw Refusal(
@@ -91,7 +85,8 @@ package struct Pronouncer: Sendable {
     func isAmount(_ variable: Variable, declaredMoney: Set<String>?) -> Bool {
         let text = Self.normalized(variable.value)
         let words = text.split { !$0.isLetter && !$0.isCurrencySymbol }
-        let amount = try? Amount(text, decimalMark: nil, in: language, dollarSign: dollarSign)
+        // Either mark accepts the same texts.
+        let amount = try? Amount(text, decimalMark: ".", in: language, dollarSign: dollarSign)
         let hasCurrency = amount?.hasCurrency == true || words.contains { isCurrency(String($0)) }
         if variable.name == "amount" || hasCurrency { return true }
         if let declaredMoney { return declaredMoney.contains(variable.name) }

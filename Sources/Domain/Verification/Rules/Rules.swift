@@ -50,8 +50,6 @@ package struct Rules: Sendable {
     package var letsOpensTakeCalls: Bool { level >= .three }
     /// Flows have limits of their own on guesses and attempts, and locks after fraud.
     package var limitsPerFlow: Bool { level >= .three }
-    /// A variable that has only Unicode blanks counts as missing.
-    package var refusesBlankVariables: Bool { level >= .three }
     /// A `speak` flow can read out the client's code, and an IVR on the JSON API can play it.
     package var speaksSuppliedCodes: Bool { level >= .three }
     package var placesCalls: Bool { level >= .three }

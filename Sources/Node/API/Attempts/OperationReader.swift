@@ -318,8 +318,14 @@ struct OperationReader {
             allowsTarget: { _ in true },
             keys: bodies.keys
         )
-        guard var opening = try? reader.open(attempt, request, origin: origin, signingKey: "")
-        else { return nil }
+        let read = try? reader.open(
+            attempt,
+            request,
+            origin: origin,
+            signingKey: "",
+            isRepeat: true
+        )
+        guard var opening = read else { return nil }
         if let callee = opening.dial {
             try exchange.client?.require(.dial)
             opening.open.dial = FirstDial(

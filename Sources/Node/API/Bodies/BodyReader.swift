@@ -1,6 +1,7 @@
 import Configuration
 package import HTTP
 package import Providers
+internal import Requests
 import Text
 package import Verification
 
@@ -39,13 +40,15 @@ package struct BodyReader {
     /// Reads the body that opens an attempt; an empty one leaves everything to the flow.
     ///
     /// `level` is the cluster's, `signingKey` the ID of the key for new proofs, and `salt` a new random value.
+    /// With `isRepeat`, the open is only compared with a recorded one, which may predate a refusal.
     package func open(
         _ attempt: AttemptID,
         _ request: Request,
         origin: Origin,
         level: FeatureLevel = .newest,
         signingKey: String? = nil,
-        salt: Salt = .zero
+        salt: Salt = .zero,
+        isRepeat: Bool = false
     ) throws(Problem) -> Opening {
         var body = OpenBody.none
         if !request.body.isEmpty {
@@ -115,13 +118,22 @@ package struct BodyReader {
         if configured.protections.requiresSubject || definition.checker != nil, subject.isBlank {
             throw .invalid(field: "subject", "is required by the flow")
         }
-        let variables = try VariableReader(
-            flow: definition,
-            configured: configured,
-            language: body.language
-        ).read(
-            body.variables
-        )
+        var variables = body.variables
+        if !isRepeat {
+            do throws(Problem) {
+                try body.refuseUnsetValues(attempt: attempt)
+                variables = try VariableReader(
+                    flow: definition,
+                    configured: configured,
+                    language: body.language
+                ).read(variables)
+            } catch {
+                // Another node may have accepted this open, which would make it a repeat.
+                var problem = error
+                problem.doubt = .configuration
+                throw problem
+            }
+        }
         if definition.hasFullPrompt { try checkFullPrompt(of: definition, code: code) }
         if hasProof, signingKey == nil {
             throw .notConfigured(field: "proof", "needs signing_keys in this node's secrets file")

@@ -1,5 +1,6 @@
 import Configuration
 internal import HTTP
+internal import Providers
 package import Verification
 
 /// The body of `POST /v1/attempts/{attempt}/callbacks`.
@@ -63,6 +64,7 @@ struct CallbackBody {
         if let call, !CallID.isValid(call.utf8) {
             throw .invalid(field: "call", "must be \(CallID.form)")
         }
+        if let call, UnsetValue.matches(call) { throw .invalid(field: "call", UnsetValue.problem) }
         guard Token.isValid(channel.utf8), channel.utf8.count <= BodyLimits.channelLength else {
             throw .invalid(field: "channel", "must be 1 to 32 characters of A-Z a-z 0-9 . _ : -")
         }

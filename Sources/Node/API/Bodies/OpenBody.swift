@@ -76,6 +76,17 @@ struct OpenBody {
         }
     }
 
+    /// Refuses a placeholder in the fields that tell one attempt, call or person from another.
+    func refuseUnsetValues(attempt: AttemptID) throws(Problem) {
+        let identities: KeyValuePairs = [
+            "attempt": attempt.text, "call": call, "subject": subject,
+            "variables.payee": variables.first { $0.name == "payee" }?.value,
+        ]
+        for case (let field, let value?) in identities where UnsetValue.matches(value) {
+            throw .invalid(field: field, UnsetValue.problem)
+        }
+    }
+
     struct Challenge {
         var digits: String?
         var generates: Bool

@@ -1,3 +1,4 @@
+import Configuration
 import Providers
 import Verification
 
@@ -10,21 +11,22 @@ struct VariableReader {
 
     func read(_ variables: [Variable]) throws(Problem) -> [Variable] {
         let kinds = configured.variableKinds
-        let mustSpeakAll = flow.hasFullPrompt || kinds != nil
-        // Prompts that were written before there were variables may have braces for other reasons.
-        guard flow.kind == .speak || flow.kind == .approve || mustSpeakAll || !variables.isEmpty
-        else { return [] }
         let used = PromptTemplate.variables(of: flow)
-        for name in used where !variables.contains(where: { $0.name == name && !isBlank($0.value) })
+        for name in used where !variables.contains(where: { $0.name == name && !$0.value.isBlank })
         {
             let form = kinds?[name] == .money ? "; it is money, such as 250 EUR" : ""
             throw .invalid(field: "variables.\(name)", "is required by the flow's prompts\(form)")
         }
-        // The proof binds every variable, so the payer must hear each.
-        if mustSpeakAll, let unheard = variables.first(where: { !used.contains($0.name) }) {
+        // The proof binds every variable, so the payer must hear those that the flow promises to speak.
+        let names = variables.map(\.name)
+        let unheard =
+            flow.hasFullPrompt || kinds != nil
+            ? names.filter { !used.contains($0) } : flow.unheardPaymentVariables(among: names)
+        if let name = unheard.first {
             throw .invalid(
-                field: "variables.\(unheard.name)",
-                "is not in the flow's prompt for \(flow.language), so the caller would not hear it; leave it out"
+                field: "variables.\(name)",
+                "is not in the flow's prompt for \(flow.language), so the caller would not hear it; "
+                    + "add {\(name)} to that prompt, or leave the variable out"
             )
         }
         guard !used.isEmpty else { return variables }
@@ -36,6 +38,7 @@ struct VariableReader {
             decimalMark: configured.decimalMark
         )
         return try variables.map { variable throws(Problem) in
+            guard used.contains(variable.name) else { return variable }
             do throws(Pronouncer.Refusal) {
                 return try pronouncer.pronounce(variable, as: kinds?[variable.name])
             } catch {
@@ -43,15 +46,10 @@ struct VariableReader {
             }
         }
     }
-
-    /// An older attempt's open may be repeated, and must pass again.
-    private func isBlank(_ value: String) -> Bool {
-        flow.rules.refusesBlankVariables ? value.isBlank : value.utf8.allSatisfy { $0 <= 0x20 }
-    }
 }
 
 extension Variable {
-    /// Repeated opens get these bytes again, so a released text must never change.
+    /// Repeated opens get these bytes again, so a released text must stay, also where new opens are refused.
     var warningText: String? {
         guard let warning else { return nil }
         let text =

@@ -17,8 +17,8 @@ package struct BenchCall {
     /// A number whose digits, like those of its customer, stand in no text by chance.
     static let sample = 1_234_567_890_123_456
     static let variables = [
-        Variable(name: "amount", value: "1,249.50 dollars"),
-        Variable(name: "payee", value: "Northwind Garden Supplies"),
+        Variable(name: "basket", value: "1,249.50 dollars"),
+        Variable(name: "store", value: "Northwind Garden Supplies"),
     ]
 
     private let number: Int

@@ -1,4 +1,5 @@
 import API
+import Configuration
 import HTTP
 import Providers
 import Verification
@@ -19,7 +20,10 @@ struct BodiesTarget: FuzzTarget {
     init() throws {
         var flows: [String: ConfiguredFlow] = [:]
         for case .defineFlow(let flow) in try ReleasedBackup(level: .nine).commands() {
-            flows[flow.name] = ConfiguredFlow(definition: flow, targets: [])
+            var settings = FlowSettings(name: flow.name, kind: flow.kind)
+            (settings.call, settings.digits) = (flow.call, Int(flow.digits))
+            settings.decimalMark = "."
+            flows[flow.name] = ConfiguredFlow(settings)
         }
         attempt = try Example.attempt()
         bodies = BodyReader(

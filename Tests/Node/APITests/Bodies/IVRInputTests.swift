@@ -31,11 +31,11 @@ struct IVRInputTests {
         arguments: [
             """
             \u{feff} {"subject":"a b&ä","expires_in":"60","proof":"true","call":"1@pbx",
-            "challenge":{"generate":"true","max_tries":"2"},"variables":{"amount":"5","payee":"x"},
+            "challenge":{"generate":"true","max_tries":"2"},"variables":{"order":"5","shop":"x"},
             "targets":{"verified":"https://bank.example/?a=b"}}
             """,
             "challenge.generate=true&subject=a+b%26%C3%A4&expires_in=60&proof=true&call=1%40pbx"
-                + "&variables.payee=x&challenge.max_tries=2&variables.amount=5"
+                + "&variables.shop=x&challenge.max_tries=2&variables.order=5"
                 + "&targets.verified=https://bank.example/?a=b",
         ]
     )
@@ -43,7 +43,7 @@ struct IVRInputTests {
         let plain = try open(
             """
             {"subject":"a b&ä","expires_in":60,"proof":true,"call":"1@pbx",
-            "challenge":{"generate":true,"max_tries":2},"variables":{"amount":5,"payee":"x"},
+            "challenge":{"generate":true,"max_tries":2},"variables":{"order":5,"shop":"x"},
             "targets":{"verified":"https://bank.example/?a=b"}}
             """
         )

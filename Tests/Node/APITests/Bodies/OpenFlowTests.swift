@@ -16,14 +16,15 @@ struct OpenFlowTests {
         attempt = try #require(AttemptID("va_1"))
         var lines = ConfigurationFixture.lines
         lines[21] = """
-            app: { kind: 'confirm' }, otp: { kind: 'speak', digits: 8 },
-            payment: { kind: 'approve', prompt: 'Pay {amount}? Press {approve_key}.' },
-            transfer: { kind: 'code', full_prompt: true, fraud_key: '9', prompt: 'Pay {amount}?', languages: { de: { prompt: 'Zahlen?' } } },
+            app: { kind: 'confirm' }, otp: { kind: 'speak', on_machine: 'continue', digits: 8 },
+            payment: { kind: 'approve', on_machine: 'continue', decimal_mark: '.', prompt: 'Pay {amount}? Press {approve_key}.' },
+            transfer: { kind: 'code', decimal_mark: '.', full_prompt: true, fraud_key: '9', prompt: 'Pay {amount}?' },
             strict: {
               kind: 'code', full_prompt: true, fraud_key: '9', agent_key: '0', agent_url: 'https://bank.example/ivr/agent',
               prompt: 'Pay {sum} to {who}?', entry_prompt: 'Enter.', variables: { sum: 'money', who: 'name' },
+              decimal_mark: ',',
             },
-            plain: { kind: 'approve' }, split: { kind: 'approve', prompt: 'Pay?', entry_prompt: 'Press 1.' },
+            plain: { kind: 'approve', on_machine: 'continue' }, split: { kind: 'approve', on_machine: 'continue', prompt: 'Pay?', entry_prompt: 'Press 1.' },
             many: {
               kind: 'code',
               languages: { 'pt-BR': { prompt: 'a' }, 'pt-PT': { prompt: 'b' } },
@@ -64,8 +65,8 @@ struct OpenFlowTests {
                 "variables.payee"
             ),
             (
-                #""challenge":{"generate":true},"variables":{"amount":"5"},"language":"de""#,
-                "variables.amount"
+                #""challenge":{"generate":true},"variables":{"amount":"5","order":"x"}"#,
+                "variables.order"
             ),
             (#""variables":{"amount":"5"}"#, "challenge"),
             (#""challenge":{"digits":"9"},"variables":{"amount":"5"}"#, "challenge.digits"),
@@ -73,7 +74,7 @@ struct OpenFlowTests {
     )
     func fullPrompt(members: String, field: String) {
         let body = #"{"flow":"transfer",\#(members)}"#
-        let problem = #expect(throws: Problem.self) { try open(body, level: .four) }
+        let problem = #expect(throws: Problem.self) { try open(body, level: .newest) }
         #expect(problem?.status == 400 && problem?.field == field)
         let early = #expect(throws: Problem.self) { try open(body, level: .three) }
         #expect(early?.status == 409)
@@ -103,11 +104,7 @@ struct OpenFlowTests {
         Command.open(command).encode(into: &bytes)
         #expect(try Command(decoding: bytes) == .open(command))
         let body = #"{"flow":"payment","variables":{"amount":"5 EUR"}}"#
-        #expect(
-            try [.four, .five].map { try open(body, level: $0).open.variables[0].spoken } == [
-                nil, "5 euros",
-            ]
-        )
+        #expect(try open(body, level: .five).open.variables[0].spoken == "5 euros")
         let early = #expect(throws: Problem.self) { try strict(level: .four) }
         #expect(early?.status == 409)
     }
@@ -115,7 +112,7 @@ struct OpenFlowTests {
     @Test(
         "a flow that declares its variables refuses others, and values that could be misheard",
         arguments: [
-            (#""sum":"1.250 KWD","who":"A""#, "sum"), (#""sum":"5","who":"王伟""#, "who"),
+            (#""sum":"5k","who":"A""#, "sum"), (#""sum":"5","who":"王伟""#, "who"),
             (#""sum":"5""#, "who"), (#""sum":"5","who":"A","x":"B""#, "x"),
         ]
     )
@@ -197,7 +194,8 @@ struct OpenFlowTests {
 
     @Test("variables are sorted, so that their order does not make another open")
     func variables() throws {
-        let opening = try open(#"{"flow": "payment", "variables": {"to": "<é>", "amount": "5"}}"#)
+        let body = #"{"flow": "payment", "variables": {"to": "<é>", "amount": "5"}}"#
+        let opening = try open(body, level: .newest)
         #expect(
             opening.open.variables == [
                 Variable(name: "amount", value: "5"), Variable(name: "to", value: "<é>"),
@@ -259,7 +257,7 @@ struct OpenFlowTests {
         ]
     )
     func refused(body: String, field: String) throws {
-        let problem = try #require(throws: Problem.self) { try open(body) }
+        let problem = try #require(throws: Problem.self) { try open(body, level: .newest) }
         #expect(problem.status == 400 && problem.field == field)
     }
 

@@ -51,20 +51,20 @@ enum VirtualFiles {
             {
               cluster: "local-test", node: \(node.node), region: "r\(node.node)", data: "\(node.data)", secrets: "secrets.json5",
               http: "\(node.http)", public: "\(node.public)", peer: "\(node.peer)",
-              peers: [\(peers.joined())],
+              peers: [\(peers.joined())], bootstrap: "automatic",
               timers: { \(timers) },
               journal: { segment_mib: 1 },
               allowed_targets: ["https://bank.example/"],
               flows: {
                 login: { kind: "code", digits: 6, tries: 3 },
                 app: { kind: "confirm" },
-                otp: { kind: "speak" },
+                otp: { kind: "speak", on_machine: "continue" },
                 payment: {
-                  kind: "approve", prompt: "\(request)",
+                  kind: "approve", on_machine: "continue", decimal_mark: ".", prompt: "\(request)",
                   entry_prompt: "Press {approve_key} to approve, or {fraud_key} if you did not ask for this.",
                 },
                 transfer: {
-                  kind: "code", full_prompt: true, fraud_key: "9", prompt: "\(request)",
+                  kind: "code", full_prompt: true, fraud_key: "9", decimal_mark: ".", prompt: "\(request)",
                   entry_prompt: "Enter the code on your screen, or press {fraud_key} and then the pound key.",
                 },
               },

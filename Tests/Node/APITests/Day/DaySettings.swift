@@ -16,9 +16,9 @@ enum DayFlow: String, CaseIterable {
             case .pin:
                 "kind: 'code', checker: 'bank', digits: 4, max_failures: 2, lock_seconds: 5, max_locks: 2"
             case .transfer: "kind: 'code', full_prompt: true, fraud_key: '9'"
-            case .payment: "kind: 'approve'"
+            case .payment: "kind: 'approve', on_machine: 'continue'"
             case .device: "kind: 'approve', drawn_digits: 3"
-            case .otp: "kind: 'speak', fraud_key: '9'"
+            case .otp: "kind: 'speak', on_machine: 'continue', fraud_key: '9'"
             case .app: "kind: 'confirm'"
             }
         let lock = hasFraudKey ? "fraud_lock_seconds: 3600" : ""
