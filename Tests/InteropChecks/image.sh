@@ -93,11 +93,12 @@ try_example() {
     # As in a new StatefulSet, the peers' names resolve only after the nodes have started.
     for n in 1 2 3; do eventually request "$n" /livez; done
     for n in 1 2 3; do echo "127.0.0.$((n + 1)) ${hosts[n - 1]}"; done | tee root-{1,2,3}/etc/hosts
-    if [ "$1" = kubernetes ]; then cli bootstrap --cluster cluster.json; fi
+    grep -E 'exec .* verdict bootstrap' "$repository/docs/operate/$2.md"
+    cli bootstrap --cluster cluster.json
     for n in 1 2 3; do eventually request "$n" /readyz; done
     same "$(stat -c %u "/proc/$(node_of $!)")" "$(stat -c %u root-3/var/lib/verdict)"
 
-    cli attempt open va_1 --flow login --digits 482913 --cluster cluster.json
+    cli attempt open va_1 --flow login --subject ann --digits 482913 --cluster cluster.json
     request 2 /v1/attempts/va_1/callbacks -H "Authorization: Bearer $(jq -r .tokens.ingest prod/cluster.json)" \
         -H 'Content-Type: application/json' -d '{"call":"CA1","event":"digits","sequence":1,"digits":"482913"}' |
         grep '"state":"verified"'

@@ -30,9 +30,9 @@ for n in 1 2 3; do
     send $n prod/node-$n
     on $n "$(block deploy '3. Start all nodes' | sed "s/node-1/node-$n/")"
 done
-ready 1 2 3
+on admin "$(block deploy '3. Start all nodes' 3)"
 on admin "$(block deploy '4. Verify a call')"
-cli attempt open va_open --flow login --digits 482913
+cli attempt open va_open --flow login --subject ann --digits 482913
 
 echo "== Renew a certificate"
 on admin "$(block certificates 'Renew a certificate')"
@@ -162,7 +162,7 @@ same "$(grep -oE '[0-9a-f]{32,}' admin/home/drill-secrets | grep -Ff - 1/etc/sec
 fails status_says 'restored or recovered'
 
 echo "== Return to file copies, with a webhook that the old data lacks"
-cli attempt open va_late --flow login --digits 482913
+cli attempt open va_late --flow login --subject ann --digits 482913
 stop_old_cluster 1 2 3
 sed -i 's|webhooks: {|& bank: { url: "http://127.0.0.1:8000/" },|' {admin/home/prod/node-?,?/etc}/verdict.json5
 sed -i "s|webhooks: {|& bank: { secrets: ['whsec_$(openssl rand -base64 32)'] },|" \

@@ -82,7 +82,7 @@ remove_existing = yes
 TEXT
 }
 
-# Keeps any other setting that the user has added, such as speech.
+# Keeps any other setting that the user has added, and their own speech command.
 configure_agi() {
     local file=$home/verdict.json5 origins
     origins=$("$verdict" local nodes --dir "$directory" | awk '{ printf "\"%s\", ", $3 }')
@@ -90,4 +90,6 @@ configure_agi() {
     local own="  nodes: [${origins%, }], secret: \"$secret\","
     if [[ "$origins" == *https:* ]]; then own+=' ca: "../ca.pem",'; fi
     sed -i -e '/^  nodes: /d' -e "/^{\$/a\\$own" "$file"
+    local speech='  speech: ["espeak-ng", "--stdin", "--stdout", "-b", "1", "-v", "{language}"], // only for trials'
+    grep -qE '^[^/]*\bspeech\W? *:' "$file" || sed -i "/^  nodes: /a\\$speech" "$file"
 }

@@ -16,7 +16,7 @@ x-node: &node
   stop_grace_period: 30s
 
 # Each test is a search at the container's own node, which answers only with a majority and once it has caught up.
-# No node may wait for another: a new cluster needs all three to form.
+# No node may wait for another: none is healthy until all three run and `verdict bootstrap` has founded the cluster.
 x-health: &health
   interval: 10s
   timeout: 5s

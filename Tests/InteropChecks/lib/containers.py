@@ -64,5 +64,5 @@ else:
         for path in mounted.iterdir():
             path.chmod(volume["secret"]["defaultMode"])
         mounted.chmod(0o755)
-        assert 'bootstrap: "manual"' in (mounted / "verdict.json5").read_text()
+        assert "bootstrap:" not in (mounted / "verdict.json5").read_text()
         print(f"{metadata['name']}-0.{spec['serviceName']}.{metadata['namespace']}.svc.cluster.local", mounted)

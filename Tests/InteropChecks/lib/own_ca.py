@@ -7,8 +7,6 @@ import shutil
 import signal
 import ssl
 import subprocess
-from contextlib import closing
-from http.client import HTTPSConnection
 from pathlib import Path
 
 from balancer import EXAMPLES, Client, certify, start_haproxy, start_nginx, support_port
@@ -60,12 +58,6 @@ class CompanyCluster(Cluster):
         assert done.returncode == 0, f"{script}\n{done.stdout}"
         return done.stdout
 
-    def is_ready(self, node: int) -> bool:
-        tls = ssl.create_default_context(cafile=self.ca)
-        tls.check_hostname = False
-        with closing(HTTPSConnection(HOSTS[node], self.port + 1, timeout=10, context=tls)) as connection:
-            return self.exchange(connection, "GET", "/readyz", None, "")[0] == 200
-
     def launch(self, node: int) -> None:
         self.run(f"node-{node}", self.binary, "serve", "--config", self.prod / f"node-{node}/verdict.json5")
 
@@ -115,8 +107,8 @@ def check_command(cluster: CompanyCluster) -> None:
     def verdict(words: str) -> str:
         return cluster.shell(f"verdict {words} --cluster prod/cluster.json")
 
-    wait_until("all nodes are ready", lambda: all(cluster.is_ready(node) for node in NODES))
-    verdict("attempt open va_1 --flow login --digits 482913")
+    verdict("bootstrap --timeout 60")
+    verdict("attempt open va_1 --flow login --subject ann --digits 482913")
     for node in NODES:
         verdict(f"lead {node}")
     verdict("backup --to backup")
