@@ -144,7 +144,7 @@ def measure_outbound_requests() -> None:
         cluster.configure(
             {
                 f'"http://127.0.0.1:{cluster.port}"': f'"{service.origin}"',
-                "flows: {": checker + 'flows: {checked: {kind: "code", checker: "quick"},',
+                "flows: {": checker + 'flows: {checked: {kind: "code", checker: "quick", max_failures: 100},',
                 "carriers: [": f"carriers: [{slow}",
                 "allowed_prefixes: [": 'allowed_prefixes: ["+1900", ',
             }

@@ -122,6 +122,10 @@ cat >node-1/verdict.json5 <<TEXT
   allowed_targets: ["https://bank.example/"], flows: { login: { kind: "code", digits: 6, tries: 3 } },
 }
 TEXT
+python3 -c '
+import json
+cluster = json.load(open(".verdict/cluster.json"))
+print(json.dumps(cluster | {"cluster": "package", "nodes": cluster["nodes"][:1]}))' >cluster.json
 
 # Runs in a private mount namespace. Overlays take every change, and systemctl only records its calls.
 lifecycle() {
@@ -142,7 +146,7 @@ lifecycle() {
     mount --bind -o ro /etc/verdict /etc/verdict
     read -ra command < <(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/verdict.service)
     setpriv --reuid verdict --regid verdict --clear-groups --no-new-privs --pdeathsig KILL "${command[@]}" &
-    eventually curl -fs -o /dev/null "http://127.0.0.1:$(($1 + 1))/readyz"
+    /usr/bin/verdict bootstrap --cluster cluster.json --timeout 60
     kill -TERM $!
     wait $!
     umount /etc/verdict
@@ -159,5 +163,5 @@ lifecycle() {
     test ! -e /usr/bin/verdict
     same "$(ls -lR /etc/verdict /var/lib/verdict)" "$before"
 }
-export -f lifecycle same eventually
-unshare --mount bash -c "lifecycle $port"
+export -f lifecycle same
+unshare --mount bash -c lifecycle

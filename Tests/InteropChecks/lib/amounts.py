@@ -10,7 +10,7 @@ from pathlib import Path
 from urllib.parse import urlencode
 from xml.etree import ElementTree
 
-from babel.numbers import format_currency, get_currency_precision
+from babel.numbers import format_currency, get_currency_precision, get_decimal_symbol
 from kit.signer import twilio_headers
 
 from cluster import NODES, local_cluster, wait_until
@@ -88,12 +88,14 @@ def check_notations(payments):
             # With a locale's own symbols come the Arabic separators.
             symbols = generator.choice(["latn", "default"])
             text = format_currency(value, currency, locale=locale, numbering_system=symbols)
-            words = payments.speak(text)
+            # The flow states the mark that this backend writes.
+            has_comma = get_decimal_symbol(locale, numbering_system=symbols) == ","
+            words = payments.speak(text, flow="amount-comma" if has_comma else "amount")
             assert words is None or value_of(words, currency) == value, (locale, text, words)
             results.append((text, words))
     refused = [text for text, words in results if words is None]
     print(f"{len(results)} amounts in {len(LOCALES.split())} locales: none misread, {len(refused)} refused: {refused}")
-    assert len(refused) <= 0.05 * len(results)
+    assert not refused
 
 
 def printed_numbers():
@@ -112,20 +114,18 @@ def printed_numbers():
 
 def check_programs(payments):
     numbers = printed_numbers()
-    for flow in ("amount", "undeclared", "point", "undeclared-point", "comma"):
-        has_mark, refused, before = flow.endswith(("point", "comma")), 0, payments.warned
+    for flow in ("amount", "undeclared", "amount-comma", "undeclared-comma"):
+        refused, before = 0, payments.warned
         for number, currency in zip(numbers, itertools.cycle(("EUR", "KWD", "JPY"))):
-            text = f"{number.replace('.', ',') if flow == 'comma' else number} {currency}"
+            text = f"{number.replace('.', ',') if flow.endswith('comma') else number} {currency}"
             words = payments.speak(text, flow=flow)
             if words is None:
                 refused += 1
-                causes = "exponent|15 digits" + ("" if has_mark else "|two readings")
-                assert flow != "undeclared" and re.search(causes, payments.response["detail"]), (flow, text)
+                assert re.search("exponent|15 digits", payments.response["detail"]), (flow, text)
             elif "no minor unit" in str(payments.response.get("warnings")):
                 assert currency == "JPY" and value_of(words, currency) == Decimal(number), (flow, text, words)
-            elif "warnings" in payments.response:
-                assert not has_mark, (flow, text)
             else:
+                assert "warnings" not in payments.response, (flow, text)
                 assert value_of(words, currency) == Decimal(number), (flow, text, words)
         print(f"{flow}: {len(numbers)} printed numbers, {refused} refused, {payments.warned - before} warned of")
 
@@ -144,14 +144,14 @@ def phonemes(text, language):
 
 def main():
     with local_cluster() as cluster:
-        flows = {}
+        flows, approval = {}, {"kind": "approve", "on_machine": "continue"}
         for variable, kind in ("amount", "money"), ("payee", "name"):
             prompt = {"prompt": f"{{{variable}}}"}
             languages = dict.fromkeys(("de-DE", "es-MX", "fr-FR"), prompt)
-            flows[variable] = prompt | {"kind": "approve", "variables": {variable: kind}, "languages": languages}
-        flows["undeclared"] = {"kind": "approve", "prompt": "{amount}"}
-        flows["undeclared-point"] = flows["undeclared"] | {"decimal_mark": "."}
-        flows["point"], flows["comma"] = (flows["amount"] | {"decimal_mark": mark} for mark in ".,")
+            flows[variable] = approval | prompt | {"variables": {variable: kind}, "languages": languages}
+        flows["undeclared"] = approval | {"prompt": "{amount}"}
+        for name in "amount", "undeclared":
+            flows[name], flows[f"{name}-comma"] = (flows[name] | {"decimal_mark": mark} for mark in ".,")
         cluster.configure({"flows: {": f"flows: {json.dumps(flows)[:-1]},"})
         cluster.start(*NODES)
         payments = Payments(cluster)

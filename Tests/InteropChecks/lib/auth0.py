@@ -20,7 +20,7 @@ TOKEN = "token-of-the-identity-provider"
 def follow_guide(cluster: Cluster) -> None:
     guide = Path("docs/connect/identity-providers.md").read_text()
     flow, clients = re.findall(r"```json5\n(.*?)```", guide, re.DOTALL)
-    cluster.configure({'otp: { kind: "speak" },': flow})
+    cluster.configure({"otp: {": f"{flow} sample_otp: {{"})
     secrets = substitute(cluster.secrets, {"digest_key:": clients.replace("…", TOKEN) + "digest_key:"})
     (cluster.directory / "secrets.json5").write_text(secrets)
 

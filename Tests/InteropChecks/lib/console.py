@@ -687,7 +687,8 @@ def main():
             "timers": {"election_timeout_min_ms": 2000},
         }
         cluster.configure({"allowed_targets:": f"{json.dumps(settings)[1:-1]}, allowed_targets:"})
-        cluster.configure({"payment: {": 'pin: {kind: "code", max_failures: 1}, payment: {fraud_lock_seconds: 3600,'})
+        pin = 'pin: {kind: "code", max_failures: 1, require_subject: true},'
+        cluster.configure({"payment: {": f"{pin} payment: {{fraud_lock_seconds: 3600,"})
         cluster.configure({"app: {": f'help: {{kind: "code", agent_key: "*", agent_url: "{AGENT}"}}, app: {{'})
         cluster.configure({"otp: {": 'drawn: {kind: "approve", drawn_digits: 3, fraud_lock_seconds: 60}, otp: {'})
         cluster.configure({"pin: {": 'told: {kind: "confirm"}, pin: {'})

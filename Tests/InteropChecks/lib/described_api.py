@@ -44,9 +44,10 @@ class Services(Handler):
 def configure(cluster: Cluster, origin: str) -> None:
     webhooks = {"outcome": {"url": f"{origin}/outcome"}, "alert": {"url": f"{origin}/alert", "stream": "alerts"}}
     checkers = {"bank": {"url": f"{origin}/check", "timeout_ms": 10000}}
-    flows = 'pin: {kind: "code", checker: "bank", min_digits: 4, digits: 8},'
+    flows = 'pin: {kind: "code", checker: "bank", min_digits: 4, digits: 8, max_failures: 100},'
     flows += 'helped: {kind: "code", agent_url: "https://bank.example/agent"},'
-    flows += 'locking: {kind: "approve", prompt: "Press {approve_key} or {fraud_key}.", fraud_lock_seconds: 600},'
+    flows += 'locking: {kind: "approve", prompt: "Press {approve_key} or {fraud_key}.", fraud_lock_seconds: 600,'
+    flows += 'on_machine: "continue"},'
     sections = f"webhooks: {json.dumps(webhooks)}, checkers: {json.dumps(checkers)}"
     # A busy machine must not cause an election or a stalled disk, whose 503s would fail a check.
     sections += ", timers: {election_timeout_min_ms: 3000, disk_stall_seconds: 60}, placement: {move_leader: false}"

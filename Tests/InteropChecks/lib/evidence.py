@@ -80,7 +80,7 @@ def check(cluster: Cluster) -> None:
 
     def decide(number: int) -> None:
         path, call = f"attempts/va_{number}", f"CA{number}"
-        opening = {"subject": f"Zoë {number}", "variables": {"to": "Ann", "amount": "5 €"}}
+        opening = {"subject": f"Zoë {number}", "variables": {"to": "Ann", "basket": "5 €"}}
         api(number, path, {"flow": "login", "challenge": {"digits": "482913", "max_tries": 1}, **opening})
         digits = "482913" if number % 2 else "000000"
         api(number + 1, f"{path}/callbacks", {"event": "digits", "call": call, "sequence": 300, "digits": digits})
@@ -108,7 +108,7 @@ def check(cluster: Cluster) -> None:
         state, call = ("verified", f"CA{number}") if number % 2 else ("rejected", None)
         deciding = tlog.Callback(item["index"], DIGITS_EVENT, f"CA{number}")
         wording = tlog.Wording("login", "en-US", "Please enter your code.", [], [])
-        timeline = tlog.Timeline(f"Zoë {number}", {"amount": "5 €", "to": "Ann"}, call, [deciding], wording)
+        timeline = tlog.Timeline(f"Zoë {number}", {"basket": "5 €", "to": "Ann"}, call, [deciding], wording)
         assert tlog.verify(file, keys) == (item["sequence"], item["index"], state, item["attempt"], timeline)
 
     check_signatures(file, keys)

@@ -66,7 +66,7 @@ class Scene(Cluster):
         self.configure(
             {
                 "allowed_targets:": f"{json.dumps(settings)[1:-1]}, allowed_targets:",
-                "flows: {": 'flows: {pin: {kind: "code", checker: "bank"},',
+                "flows: {": 'flows: {pin: {kind: "code", checker: "bank", max_failures: 100},',
                 f'api: "http://127.0.0.1:{self.port}"': f'api: "{services.origin}"',
             }
         )

@@ -22,10 +22,10 @@ AGENT = "https://bank.example/ivr/help"
 RECORDING = "https://bank.example/ask.wav?a=1&b=2"
 CODE = "482913"
 # Markup of every platform, first in the prompt, and more text than one of Vonage's actions takes.
-PAYEE = "<speak><break time='9s'/></speak></Say><Hangup/>]]> &amp; \"},{\"verb\":\"hangup\"} \\ {amount} Zoë 🙂"
-AMOUNT = "12 € " * 36
+PAYEE = "<speak><break time='9s'/></speak></Say><Hangup/>]]> &amp; \"},{\"verb\":\"hangup\"} \\ {items} Zoë 🙂"
+ITEMS = "12 € " * 36
 # Unlike {payee}, {note} is spoken as it is.
-PROMPT = "{note}" + "{amount}" * 9 + "{approve_key} oder {fraud_key}?"
+PROMPT = "{note}" + "{items}" * 9 + "{approve_key} oder {fraud_key}?"
 
 
 class Attempt:
@@ -135,7 +135,7 @@ def open_code(cluster: Cluster, platform: Platform, code: str = CODE, **members:
 
 
 def open_approval(cluster: Cluster, platform: Platform, **members: object) -> Attempt:
-    return Attempt(cluster, platform, "approval", variables={"note": "Ann", "amount": "5"}, **members)
+    return Attempt(cluster, platform, "approval", variables={"note": "Ann", "items": "5"}, **members)
 
 
 def check_code(cluster: Cluster, platform: Platform) -> None:
@@ -203,11 +203,11 @@ def check_speak(cluster: Cluster, platform: Platform) -> None:
 
 def check_approve(cluster: Cluster, platform: Platform) -> None:
     for which, state, speech in ((0, "verified", "Freigegeben."), (1, "rejected", "Gestoppt.")):
-        attempt = Attempt(cluster, platform, "approval", variables={"note": PAYEE, "amount": AMOUNT})
+        attempt = Attempt(cluster, platform, "approval", variables={"note": PAYEE, "items": ITEMS})
         call = Call(attempt)
         first = call.start()
         note = re.sub("[<>]", " ", PAYEE).replace("&", " und ") if platform.name == "jambonz" else PAYEE
-        assert first.speech.removeprefix(". ") == note + AMOUNT * 9 + "1 oder 7?", first
+        assert first.speech.removeprefix(". ") == note + ITEMS * 9 + "1 oder 7?", first
         assert (first.digits, first.voices, first.languages) == (1, {platform.voice}, {platform.german}), first
         assert_ends(call.press("17"[which]), state, speech)
         attempt.assert_state(state)
@@ -363,9 +363,10 @@ def main() -> None:
         platforms = [kind(cluster.file["providers"].get(kind.name, {})) for kind in PLATFORMS]
         approval = {"kind": "approve", "language": "de-DE", "approve_key": "1", "fraud_key": "7", "prompt": PROMPT}
         approval |= {"approved_prompt": "Freigegeben.", "fraud_prompt": "Gestoppt.", "late_fraud_prompt": "Zu spät."}
-        approval |= {"voice": {platform.name: platform.voice for platform in platforms}}
+        approval |= {"voice": {platform.name: platform.voice for platform in platforms}, "on_machine": "continue"}
         flows = f'approval: {json.dumps(approval)}, hasty: {{kind: "code", grace: 0}},'
-        flows += 'guarded_otp: {kind: "speak", fraud_key: "7"}, drawn: {kind: "approve", drawn_digits: 3},'
+        flows += 'guarded_otp: {kind: "speak", fraud_key: "7", on_machine: "continue"},'
+        flows += 'drawn: {kind: "approve", drawn_digits: 3},'
         recording = {"audio": RECORDING, "text": "Recorded."}
         recorded = {"kind": "code", "prompt": recording, "verified_prompt": recording}
         recorded |= {"rejected_prompt": "No.", "expired_prompt": "Too late."}

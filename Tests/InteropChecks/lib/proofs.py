@@ -94,7 +94,7 @@ def check(bank: Bank) -> None:
     attempts = [bank.open() for _ in range(4)]
     proof, other = map(bank.proof, attempts[:2])
     refused = {
-        "a login": bank.proof(bank.open(flow="login", challenge={"digits": "482913"}), "482913"),
+        "another flow": bank.proof(bank.open(flow="transfer", challenge={"digits": "482913"}), "482913"),
         "another amount": bank.proof(bank.open(variables=VARIABLES | {"amount": "1 €"})),
         "another subject": bank.proof(bank.open(subject="Mallory")),
         "an attempt that the bank did not open": bank.proof(bank.open(is_remembered=False)),

@@ -32,9 +32,9 @@ DRAW = "To approve, enter {drawn_digits}."
 TRANSFER = "To approve, enter the code on your screen. But if you did not ask for this, press 9 and then the pound key."
 FLOWS = f"""flows: {{
     drawn: {{kind: "approve", drawn_digits: 3, tries: 1, prompt: "{DRAW}", rejected_prompt: "Not approved."}},
-    brisk: {{kind: "code", full_prompt: true, fraud_key: "9", timeout: 4,
+    brisk: {{kind: "code", full_prompt: true, fraud_key: "9", timeout: 4, decimal_mark: ".",
             prompt: "{PROMPT}", entry_prompt: "{TRANSFER}"}},
-    memo: {{kind: "approve", prompt: "Note {{note}}. Pay {{amount}}."}},
+    memo: {{kind: "approve", prompt: "Note {{note}}. Pay {{amount}}.", decimal_mark: ".", on_machine: "continue"}},
     wordy: {{kind: "code", prompt: "{WORDY}"}},
     help: {{kind: "code", digits: 4, agent_key: "*", agent_url: "{AGENT}", timeout: 2,
            prompt: {{audio: "https://bank.example/code.mp3", text: "Your code, please."}}}},"""
@@ -294,13 +294,17 @@ def long_target(pbx, phone):
     assert target_of(pbx, pbx.events("long", "digits")[0]["call"]).startswith(f"{target}&verdict_proof=")
 
 
+def with_speech(settings: str, command: list[str]) -> str:
+    return substitute(settings, {re.findall(r"speech: .*", settings)[0]: f"speech: {json.dumps(command)},"})
+
+
 def slow_voice_and_a_node_without_the_secret(pbx, phone):
     """The keys come while the prompt is still being made."""
     file, secrets = pbx.home / "verdict.json5", pbx.cluster.directory / "secrets.json5"
     good, gate = file.read_text(), pbx.home / "speaking"
     slow_at_first = f"[ -e {gate} ] && exec espeak-ng --stdin --stdout -v en-US; sleep 1; : >{gate}; exec sleep 9"
     speech = ["sh", "-c", slow_at_first]
-    file.write_text(good.replace("\n}", f"\n  speech: {json.dumps(speech)},\n}}"))
+    file.write_text(with_speech(good, speech))
     rotate(pbx, re.sub(r'(asterisk: \{ secrets: \[")', r"\1other-", known := secrets.read_text()))
     pbx.open("slow", "login", phone, challenge={"digits": "730158"})
     phone.answer()
@@ -452,8 +456,9 @@ def broken_setups(pbx, phone):
     file = pbx.home / "verdict.json5"
     good = file.read_text()
     faults = {
-        "start no-such-program: No such file": good.replace("\n}", '\n  speech: ["no-such-program"],\n}'),
-        "did not write a mono WAV file": good.replace("\n}", '\n  speech: ["cat"],\n}'),
+        "start no-such-program: No such file": with_speech(good, ["no-such-program"]),
+        "did not write a mono WAV file": with_speech(good, ["cat"]),
+        "speech: is missing": re.sub(r"  speech: .*\n", "", good),
         "secret must be in": re.sub(r'secret: "\w+"', 'secret: "not-the-right-secret"', good),
         "no node can serve it": re.sub(r"nodes: \[.*?\]", 'nodes: ["http://127.0.0.1:1"]', good),
         "secert: is not a field": good.replace("secret:", "secert:"),

@@ -25,12 +25,12 @@ from cluster import NODES, Cluster, temporary, wait_until
 
 FLOWS = """
     code: {kind: "code", grace: 0, on_machine: "hangup", agent_key: "0", agent_url: "https://bank.example/agent"},
-    strict: {kind: "code", max_failures: 1},
+    strict: {kind: "code", max_failures: 1, require_subject: true},
     full: {kind: "code", grace: 0, full_prompt: true, fraud_key: "9"},
     confirm: {kind: "confirm"},
-    speak: {kind: "speak"},
+    speak: {kind: "speak", on_machine: "continue"},
     drawn: {kind: "speak", drawn_digits: 2},
-    approve: {kind: "approve"},
+    approve: {kind: "approve", on_machine: "continue"},
 """
 FIELDS = ("event", "status", "outcome", "disposition", "code", "answered_by")
 # No timeline has these before the decision, which is where evidence ends.

@@ -223,7 +223,8 @@ class Renewal:
             files = {f'"node-{node}.{kind}"': f'"tls/node-{node}.{kind}"' for kind in ("pem", "key")}
             path.write_text(substitute(path.read_text(), files))
         checkers = json.dumps({"bank": self.checker.settings("", timeout_ms=10_000)})
-        cluster.configure({"flows: {": f'checkers: {checkers}, flows: {{standing: {{kind: "code", checker: "bank"}},'})
+        flow = 'standing: {kind: "code", checker: "bank", max_failures: 100}'
+        cluster.configure({"flows: {": f"checkers: {checkers}, flows: {{{flow},"})
         secrets = f'checkers: {{bank: {{secrets: ["{new_webhook_secret()}"]}}}}'
         cluster.secrets = substitute(cluster.secrets, {"digest_key:": f"{secrets}, digest_key:"})
         # Without retries, one failed delivery is a dead letter.

@@ -112,7 +112,7 @@ def main(directory: Path) -> None:
     with local_cluster() as cluster:
         # A busy browser must not cause elections.
         cluster.configure({"allowed_targets:": "timers: {election_timeout_min_ms: 2000}, allowed_targets:"})
-        cluster.configure({"transfer: {": "transfer: {max_failures: 6,"})
+        cluster.configure({"transfer: {": "transfer: {max_failures: 6, require_subject: true,"})
         clients = {
             "support": {"tokens": [TOKEN], "scopes": ["read", "unlock"]},
             "mobile-app": {"tokens": [APP_TOKEN], "scopes": ["report", "decide"]},

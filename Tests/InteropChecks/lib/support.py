@@ -172,7 +172,8 @@ def main() -> None:
         # A busy browser must not cause elections.
         settings = {"webhooks": {"crm": webhook}, "timers": {"election_timeout_min_ms": 2000}}
         flows = {
-            "card": {"kind": "code", "max_failures": 3, "max_attempts": {"count": 1, "seconds": 600}},
+            "card": {"kind": "code", "max_attempts": {"count": 1, "seconds": 600}}
+            | {"max_failures": 3, "require_subject": True},
             "loan": {"kind": "code"},
             "address": {"kind": "code"},
         }

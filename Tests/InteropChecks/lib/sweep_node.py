@@ -62,7 +62,7 @@ class Node:
             "timers": {"disk_stall_seconds": 60},
             "journal": {"segment_mib": 4},
         }
-        flows = 'pin: {kind: "code", checker: "bank"}, delivered: {kind: "confirm"},'
+        flows = 'pin: {kind: "code", checker: "bank", max_failures: 100}, delivered: {kind: "confirm"},'
         path = self.directory / "node-1.json5"
         text = re.sub(r"(?ms)^  dialing: \{.*?^  \},", "", path.read_text())
         path.write_text(substitute(text, {"flows: {": f"{json.dumps(sections)[1:-1]}, flows: {{{flows}"}))

@@ -103,7 +103,8 @@ class Regions(Cluster):
             proxy = f"HTTPS_PROXY={host(1)}:{(self.east if node in EAST else self.west).port}"
             path = self.directory / f"node-{node}/verdict.json5"
             self.run(f"node-{node}", "env", proxy, self.binary, "serve", "--config", path)
-        wait_until("all are ready", lambda: all(self.get(node, "/readyz")[0] == 200 for node in range(1, 6)))
+        founding = self.verdict("bootstrap", "--timeout", "60")
+        assert founding.returncode == 0, founding.stderr
 
     def connection(self, node):
         return http.client.HTTPSConnection(host(node), self.port, timeout=10, context=self.tls)
@@ -138,6 +139,7 @@ class Regions(Cluster):
     def open(self, dials=True):
         self.calls += 1
         body = {"flow": "login", "challenge": {"digits": CODE}, "targets": {"verified": "https://bank.example/ok"}}
+        body |= {"subject": f"customer-{self.calls}"}
         body |= {"dial": {"to": f"+1500555{self.calls:04}"}} if dials else {}
         self.send("PUT", f"/v1/attempts/va_{self.calls}", body)
         return f"va_{self.calls}"

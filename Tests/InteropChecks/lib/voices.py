@@ -313,17 +313,19 @@ def main() -> None:
         prompt = {"prompt": "Example Bank, the sum: {amount}."}
         order = {"prompt": "{amount}, order {order}."}
         total = {"prompt": "{total}, order {order}."}
+        approval = {"kind": "approve", "on_machine": "continue"}
+        payment = approval | {"decimal_mark": "."}
         flows = {
-            "order": order | {"kind": "approve", "languages": {"ru": order}},
-            "declared": total
+            "order": payment | order | {"languages": {"ru": order}},
+            "declared": payment
+            | total
             | {
-                "kind": "approve",
                 "variables": {"total": "money", "order": "text"},
                 "languages": {"cs": total, "uk": total},
             },
-            "all": prompt | {"kind": "approve", "languages": dict.fromkeys(espeak_voices(), prompt)},
-            "hotline": {"kind": "approve", "language": "uk", "prompt": "Банк, (044) 3901234: {detail}."},
-            "chinese": {"kind": "approve", "language": "zh-CN", "prompt": CHINESE},
+            "all": payment | prompt | {"languages": dict.fromkeys(espeak_voices(), prompt)},
+            "hotline": approval | {"language": "uk", "prompt": "Банк, (044) 3901234: {detail}."},
+            "chinese": payment | {"language": "zh-CN", "prompt": CHINESE},
         }
         cluster.configure({"flows: {": f"flows: {json.dumps(flows)[:-1]},"})
         every_language(cluster)

@@ -22,7 +22,8 @@ def checker(cluster: Cluster) -> Iterator[int]:
     """Serves the checker `bank` on the yielded port, and adds its flow `standing`. The digits choose the response."""
     with Server(CheckerHandler) as server:
         section = f'checkers: {{bank: {{url: "{server.origin}/", timeout_ms: 10000}}}}'
-        cluster.configure({"flows: {": f'{section}, flows: {{standing: {{kind: "code", checker: "bank"}},'})
+        flow = 'standing: {kind: "code", checker: "bank", max_failures: 100}'
+        cluster.configure({"flows: {": f"{section}, flows: {{{flow},"})
         secrets = cluster.directory / "secrets.json5"
         section = f'checkers: {{bank: {{secrets: ["{new_webhook_secret()}"]}}}}'
         secrets.write_text(substitute(secrets.read_text(), {"digest_key:": f"{section}, digest_key:"}))
