@@ -150,6 +150,17 @@ extension ClusterTests {
             }
         }
 
+        @Test("no member is prepared while a member's file lacks a required line")
+        func incompleteFile() throws {
+            try withCluster { cluster in
+                try cluster.edit(cluster.configuration(of: 2)) {
+                    $0.replacing(/decimal_mark: .*/, with: "")
+                }
+                let run = try cluster.command("local", "prepare", "--dir", cluster.directory)
+                #expect(run.status == 2 && run.errors.contains(/node-2.json5.* Add: decimal_mark/))
+            }
+        }
+
         @Test("a new member needs no bootstrap", arguments: [true, false])
         func newMember(joins: Bool) throws {
             try withCluster(starts: false) { cluster in

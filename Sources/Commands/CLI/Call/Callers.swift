@@ -66,7 +66,7 @@ package final class PassingCaller: Caller {
                 throw CommandFailure(
                     .usage,
                     "cannot tell which key approves \(attempt): the flow's approve_key is known only "
-                        + "for a local cluster. No key was pressed; give it with --keys."
+                        + "for a local cluster whose configuration passes verdict check-config. No key was pressed; give it with --keys."
                 )
             }
             return hasActed ? .hangUp : .press(approveKey)

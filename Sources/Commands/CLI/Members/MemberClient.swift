@@ -219,16 +219,16 @@ final class MemberClient {
         let deadline = ContinuousClock.now + .seconds(3)
         for member in list.members where member.reachable == true {
             let path = files.configuration(of: member.node)
-            guard let settings = try? NodeConfiguration.load(path),
-                files.isLocal || settings.peers.count == 1 && list.members.count > 1
-            else { continue }
+            guard ClusterFile.access(path) else { continue }
             func hasSeenChange() -> Bool {
                 let own = try? self.list(at: entry(member))
                 return own.map { $0.index > 0 && $0.changing == nil } ?? false
             }
-            while !hasSeenChange(), ContinuousClock.now < deadline { usleep(20_000) }
-            guard hasSeenChange() else { continue }
             update("peers in node \(member.node)'s configuration") { () throws(CommandFailure) in
+                let peers = try files.settings(of: member.node).peers
+                guard files.isLocal || peers.count == 1 && list.members.count > 1 else { return }
+                while !hasSeenChange(), ContinuousClock.now < deadline { usleep(20_000) }
+                guard hasSeenChange() else { return }
                 var text = try SettingsText(path)
                 try text.set(
                     "peers",

@@ -81,7 +81,7 @@ struct NodeFiles {
         }
     }
 
-    private func settings(of node: Int) throws(CommandFailure) -> NodeConfiguration {
+    func settings(of node: Int) throws(CommandFailure) -> NodeConfiguration {
         do { return try NodeConfiguration.load(configuration(of: node)) } catch {
             throw CommandFailure(.usage, "\(error)")
         }
@@ -113,10 +113,13 @@ struct NodeFiles {
             )
         }
         let settings = try settings(of: model)
-        let others = list.members.map(\.node).filter { $0 != model }
+        // Without a file that does not load, a shared origin could pass for the model's own.
+        let others = list.members.map(\.node).filter {
+            $0 != model && ClusterFile.access(configuration(of: $0))
+        }
         let shared = SharedSettings(
             model: settings,
-            others: others.compactMap { try? self.settings(of: $0) }
+            others: try others.map(self.settings(of:))
         )
         let origin = new.public ?? "\(settings.scheme)://\(http)"
         let hosts = [http.host] + [SharedSettings.host(of: origin)].compactMap(\.self)
