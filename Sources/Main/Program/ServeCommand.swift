@@ -40,7 +40,9 @@ enum CheckConfigCommand {
             Checks a node's configuration, secrets and certificates. Prints each error as
             FILE:LINE: FIELD: PROBLEM and exits 2. If there is no error, prints a summary and exits 0.
             Warnings, such as a certificate that expires soon, do not change the exit status.
-            The error for a missing setting ends with the line to add. FILE may also be that of verdict agi.
+            The error for a missing setting ends with the line to add.
+
+            FILE may also be that of verdict agi. Then only its settings are checked, not the files that it names.
             """
     ) { arguments throws(CommandFailure) in
         if let problem = CryptoLibrary.problem { throw CommandFailure(.no, problem) }

@@ -176,7 +176,7 @@ extension Diagnosis {
                 .warning,
                 ": its configuration differs from other nodes' in "
                     + node.differingSettings.joined(separator: ", "),
-                // Removing that setting from a node that waits would found a cluster.
+                // Copying "automatic" to a node that waits would found a cluster.
                 remedy: node.differingSettings.contains("bootstrap")
                     ? "give every node bootstrap: \"manual\", make the files agree, and reload"
                     : "make the files agree, and reload",

@@ -38,7 +38,8 @@ extension ClusterTests {
     @Suite("approvals, alerts and protections")
     struct Approvals {
         private static let guarded = """
-            guarded: { kind: 'approve', on_machine: 'continue', decimal_mark: '.', prompt: 'Pay {amount}?', require_subject: true,
+            guarded: { kind: 'approve', on_machine: 'continue', decimal_mark: '.',
+            prompt: 'Pay {amount} to {payee}?', require_subject: true,
             max_attempts: { count: 2, seconds: 600 }, fraud_lock_seconds: 3600 }
             """
 

@@ -302,7 +302,7 @@ extension ClusterTests {
                 try scratch.edit(file(1, "ca.pem")) { $0 + nextCA.pem }
                 let first = try run("first", ["serve", "--config", file(1, "verdict.json5")])
                 let at = ["--cluster", directory + "/cluster.json"]
-                try eventually("it leads") { try scratch.command(["status"] + at).status == 0 }
+                try scratch.succeed(["bootstrap"] + at)
 
                 let add = ["member", "add", "--region", "b", "--host", "127.0.0.2"] + at
                 let interrupted = try run("add", add)

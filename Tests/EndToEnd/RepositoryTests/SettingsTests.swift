@@ -3,7 +3,9 @@ import Testing
 @Suite("the configuration reference")
 struct SettingsTests {
     /// Words that the readers spell like a setting, but that are values or parts of messages.
-    private let otherWords: Set<Substring> = ["adds", "amount", "client_", "default"]
+    private let otherWords: Set<Substring> = [
+        "adds", "amount", "client_", "default", "payee", "true",
+    ]
 
     @Test("names every setting that the readers of the configuration and the secrets accept")
     func isComplete() throws {

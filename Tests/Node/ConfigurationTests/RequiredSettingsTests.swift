@@ -72,8 +72,10 @@ struct RequiredSettingsTests {
         let timed = "max_failures: 10, lock_seconds: 60"
         #expect(Self.findings(pin, subjects: "\(timed), max_locks: 0") == "good")
         let found = Self.findings(pin, subjects: timed)
-        #expect(Self.lines(for: "subjects", in: found) == "max_locks: 10,")
+        #expect(Self.lines(for: "subjects", in: found) == "max_locks: 2,")
         #expect(Self.lines(for: "flows.f", in: found) == "max_locks: 2,")
+        let codes = Self.findings("kind: 'code'", subjects: timed)
+        #expect(Self.lines(for: "subjects", in: codes) == "max_locks: 10,")
 
         let inherited = Self.findings(
             "kind: 'code', max_failures: 50, require_subject: true",

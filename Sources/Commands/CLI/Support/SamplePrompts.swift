@@ -10,6 +10,5 @@ enum SamplePrompts {
     static let reportWithPound =
         "But if you did not ask for this, press {fraud_key} and then the pound key."
     static let transferKeys = "To approve, enter the code on your screen. \(reportWithPound)"
-    /// Refuses values that could be misheard.
     static let variables = #"variables: { amount: "money", payee: "name" },"#
 }

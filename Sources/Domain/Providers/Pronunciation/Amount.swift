@@ -24,6 +24,9 @@ struct Amount {
         in language: SpokenLanguage,
         dollarSign: DollarSign
     ) throws(Pronouncer.Refusal) {
+        // A placeholder may have a digit, or stand for the currency.
+        let parts = [text] + text.split(separator: " ").map(String.init)
+        if parts.contains(where: UnsetValue.matches) { throw .init(UnsetValue.problem) }
         guard let first = text.firstIndex(where: \.isDigit),
             let last = text.lastIndex(where: \.isDigit)
         else {

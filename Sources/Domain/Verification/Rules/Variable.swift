@@ -1,6 +1,8 @@
 /// Text that an open supplies for a `{name}` in the prompts, such as an amount or a payee.
 package struct Variable: Hashable, Sendable {
     /// Why the spoken amount may not be the intended one.
+    ///
+    /// New opens get only `otherNotation` and `noMinorUnit`; the others are in stored attempts.
     package enum Warning: UInt8, Sendable {
         case assumedThousands = 1
         case unreadable, otherNotation, assumedDollars, noMinorUnit

@@ -78,10 +78,7 @@ struct OpenBody {
 
     /// Refuses a placeholder in the fields that tell one attempt, call or person from another.
     func refuseUnsetValues(attempt: AttemptID) throws(Problem) {
-        let identities: KeyValuePairs = [
-            "attempt": attempt.text, "call": call, "subject": subject,
-            "variables.payee": variables.first { $0.name == "payee" }?.value,
-        ]
+        let identities: KeyValuePairs = ["attempt": attempt.text, "call": call, "subject": subject]
         for case (let field, let value?) in identities where UnsetValue.matches(value) {
             throw .invalid(field: field, UnsetValue.problem)
         }

@@ -17,6 +17,9 @@ struct VariableReader {
             let form = kinds?[name] == .money ? "; it is money, such as 250 EUR" : ""
             throw .invalid(field: "variables.\(name)", "is required by the flow's prompts\(form)")
         }
+        if variables.contains(where: { $0.name == "payee" && UnsetValue.matches($0.value) }) {
+            throw .invalid(field: "variables.payee", UnsetValue.problem)
+        }
         // The proof binds every variable, so the payer must hear those that the flow promises to speak.
         let names = variables.map(\.name)
         let unheard =

@@ -56,8 +56,10 @@ extension FlowSettings {
         fields.require(
             "on_machine",
             suggesting: #""hangup""#,
-            because: "without drawn_digits, a mailbox that plays a key's tone would \(effect). "
-                + #"drawn_digits: 3 is safest, with prompts that speak them; state "continue" for an IVR with its own "press 1""#
+            because: "a mailbox that plays a key's tone would \(effect). "
+                + "drawn_digits: 3 prevents that, with prompts that speak them. "
+                + #"State "continue" for an IVR with its own "press 1"; "#
+                + "the following stops only mailboxes that the carrier detects"
         )
     }
 

@@ -63,7 +63,7 @@ package struct FlowSettings: Hashable, Sendable {
 
     /// Whether it has a setting that an attempt of level 4 would silently go without.
     package var needsLevelFive: Bool {
-        variableKinds != nil || decimalMark != nil || definition.fraudKey == "*"
+        variableKinds != nil || definition.fraudKey == "*"
     }
 
     private var defaultCallSettings: CallSettings {

@@ -15,7 +15,13 @@ struct GuessLimitReader {
         self.subjects = subjects
         shared = Self.read(subjects, default: NodeConfiguration.defaultGuessLimit)
         subjects.close()
-        requireCeiling(of: shared, in: subjects, guesses: Self.guessesAtCode)
+    }
+
+    /// Any flow may inherit the shared ceiling, so the suggestion must suit the strictest.
+    func requireSharedCeiling(for flows: [FlowSettings]) {
+        let hasPINs = flows.contains { $0.definition.checker != nil }
+        let guesses = hasPINs ? Self.guessesAtPIN : Self.guessesAtCode
+        requireCeiling(of: shared, in: subjects, guesses: guesses)
     }
 
     /// `nil` if the flow uses the shared limit, which also supplies the parts that it leaves out.
@@ -53,12 +59,13 @@ struct GuessLimitReader {
 
     private func requireCeiling(of limit: GuessLimit, in fields: FieldReader, guesses: UInt32) {
         guard limit.failures > 0, limit.lockSeconds > 0, !subjects.has("max_locks") else { return }
+        let locks = max(1, guesses / limit.failures)
         fields.require(
             "max_locks",
-            suggesting: "\(max(1, guesses / limit.failures))",
+            suggesting: "\(locks)",
             because:
                 "with lock_seconds every lock ends by itself, so a thief could guess without end. "
-                + "State 0 for no ceiling"
+                + "State 0 for no ceiling; with the following, \(locks * limit.failures) wrong entries lock until an unlock"
         )
     }
 

@@ -35,11 +35,11 @@ package struct AGISettings: Sendable {
         try document.finish()
     }
 
-    /// Whether a file is meant for `verdict agi`; no other kind of file has the field `secret`.
+    /// Whether a file is meant for `verdict agi`; a cluster file has `nodes` too, but neither other field.
     package static func describes(_ file: ConfigurationFile) -> Bool {
         guard let document = try? ConfigurationDocument(file, isSecret: true) else { return false }
         let fields = FieldReader(document, document.root, at: .root)
-        return fields.has("secret") && fields.has("nodes")
+        return fields.has("nodes") && (fields.has("secret") || fields.has("speech"))
     }
 
     private static func originProblem(_ text: String) -> String? {

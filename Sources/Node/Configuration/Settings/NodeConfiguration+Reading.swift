@@ -62,6 +62,7 @@ extension NodeConfiguration {
             // A tie-breaker has the same flows as the others, but needs no checker.
             checkers: prefersToLead || fields.has("checkers") ? checkerSection.names : nil
         )
+        guessLimits.requireSharedCeiling(for: flows)
         if !flows.contains(where: { $0.name == FlowSettings.unnamed }) {
             hasOnlyNamedFlows = !flows.isEmpty
             flows.append(FlowSettings(name: FlowSettings.unnamed, kind: .code))

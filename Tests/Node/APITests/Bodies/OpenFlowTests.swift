@@ -104,7 +104,11 @@ struct OpenFlowTests {
         Command.open(command).encode(into: &bytes)
         #expect(try Command(decoding: bytes) == .open(command))
         let body = #"{"flow":"payment","variables":{"amount":"5 EUR"}}"#
-        #expect(try open(body, level: .five).open.variables[0].spoken == "5 euros")
+        #expect(
+            try [.four, .five].map { try open(body, level: $0).open.variables[0].spoken } == [
+                nil, "5 euros",
+            ]
+        )
         let early = #expect(throws: Problem.self) { try strict(level: .four) }
         #expect(early?.status == 409)
     }
