@@ -245,6 +245,25 @@ struct WebhookReloadTests {
         }
     }
 
+    @Test("a leader that has started since a flow was added keeps its outcomes too")
+    func flowTakenBackAfterRestart() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            let (canary, restarted) = try (cluster.followers()[0], cluster.followers()[1])
+            let old = try cluster.text(of: cluster.configuration(of: canary))
+            try cluster.rollOutFreshFlow(to: [canary])
+            try cluster.start(restarted)
+            try cluster.awaitReady()
+            try cluster.lead(restarted)
+            try cluster.openMany(3, flow: "fresh", at: canary)
+            cluster.replicas.run(for: .seconds(3))
+            try cluster.edit(cluster.configuration(of: canary)) { _ in old }
+            try cluster.reload(canary)
+            cluster.replicas.run(for: .seconds(15))
+            #expect(try cluster.webhooks().contains(#""retries":0,"dead_letters":3"#))
+        }
+    }
+
     @Test("a large batch of a flow that is taken back does not pause the webhook")
     func largeFlowTakenBack() throws {
         try withCluster(starts: false) { cluster in
@@ -257,8 +276,11 @@ struct WebhookReloadTests {
         }
     }
 
-    @Test("a flow that was rolled out and is later retired leaves no dead letter")
-    func addedThenRetired() throws {
+    @Test(
+        "a retired flow leaves dead letters only if the list drops it before its last attempt ends",
+        arguments: [true, false]
+    )
+    func addedThenRetired(endsFirst: Bool) throws {
         try withCluster(starts: false) { cluster in
             try cluster.start(webhook: "flows: ['app']")
             let leader = try cluster.leader()
@@ -272,14 +294,20 @@ struct WebhookReloadTests {
             }
             try cluster.decide("own", flow: "fresh")
             #expect(cluster.posted() == ["own"])
+            if endsFirst {
+                try cluster.decide("last", flow: "fresh", at: followers[0])
+                #expect(cluster.posted() == ["own", "last"])
+            }
             for node in [leader] + followers {
                 try cluster.edit(cluster.configuration(of: node)) { _ in old[node - 1] }
                 try cluster.reload(node)
-                if node == leader { try cluster.decide("last", flow: "fresh", at: followers[0]) }
+                if node == leader, !endsFirst {
+                    try cluster.decide("last", flow: "fresh", at: followers[0])
+                }
                 cluster.replicas.run(for: .seconds(5))
             }
-            #expect(try cluster.keepsNothing())
-            #expect(try cluster.log(leader).contains(/items=1 from=1 .*no node lists their flow/))
+            let kept = #""retries":0,"dead_letters":\#(endsFirst ? 0 : 1)"#
+            #expect(try cluster.webhooks().contains(kept))
         }
     }
 

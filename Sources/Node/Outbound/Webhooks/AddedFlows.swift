@@ -2,11 +2,11 @@ import Raft
 import Replica
 import Verification
 
-/// The flows that this node has seen another member add to a webhook, and that it does not define yet.
+/// The flows that another member has listed for a webhook, and that this node does not define.
 ///
-/// Once no member lists such a flow, only this history tells it from a retired one, whose outcomes are passed over.
+/// Once no member lists such a flow, it may have been taken back or retired. This node cannot tell which, so the
+/// flow's outcomes become dead letters.
 struct AddedFlows {
-    private var lastAnnouncements: [NodeID: [WebhookAnnouncement]] = [:]
     /// By the name of the webhook's replicated state.
     private var flows: [String: Set<String>] = [:]
 
@@ -14,10 +14,8 @@ struct AddedFlows {
 
     mutating func observe(_ peers: [PeerState], definedFlows: Set<String>, at now: Instant) {
         for peer in peers where !peer.isSilentAboutWebhooks(at: now) {
-            for earlier in lastAnnouncements.updateValue(peer.webhooks, forKey: peer.node) ?? [] {
-                let listed = peer.webhooks.first { $0.name == earlier.name }?.flows.names ?? []
-                let added = listed.filter { !earlier.flows.allows($0) }
-                if !added.isEmpty { flows[earlier.name, default: []].formUnion(added) }
+            for webhook in peer.webhooks {
+                flows[webhook.name, default: []].formUnion(webhook.flows.names ?? [])
             }
         }
         flows = flows.mapValues { $0.subtracting(definedFlows) }

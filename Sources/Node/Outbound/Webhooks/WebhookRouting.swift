@@ -13,7 +13,7 @@ struct WebhookRouting: Equatable {
         case awaitReload
         /// No member that responds lists the flow, but this silent one may.
         case awaitAnnouncement(from: NodeID)
-        /// A member added the flow and took it back before this node had it, so an operator decides.
+        /// A member has listed the flow, and this node does not define it, so an operator decides.
         case deadLetter
     }
 
