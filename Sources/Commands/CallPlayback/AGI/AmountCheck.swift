@@ -76,10 +76,11 @@ final class AmountCheck {
         let isWithinLimits = numbers.allSatisfy {
             limits.says($0.whole, withFraction: $0.hasFraction)
         }
+        let hasLimits = voice.usesPiper || voice.usesEspeak && limits.alsoLimitEspeak
+        guard isWithinLimits || !hasLimits else { return false }
         let faults = NumberFault.possible(in: numbers)
         guard let phonemes = try voice.phonemes(of: faults.flatMap(\.texts), in: style) else {
-            let hasLimits = voice.usesPiper || voice.usesEspeak && limits.alsoLimitEspeak
-            guard isWithinLimits || !hasLimits, try saysDigits(in: style) else { return false }
+            guard try saysDigits(in: style) else { return false }
             if voice.usesPiper { return true }
             var check = SoundCheck(of: voice, in: style)
             if let isFaulty = try check.repeatsFaultOfHost(among: faults) { return !isFaulty }
@@ -90,9 +91,7 @@ final class AmountCheck {
             }
             return try !check.hearsAny(of: NumberFault.possible(in: Set(doubtful.map(\.rounded))))
         }
-        guard isWithinLimits || !limits.alsoLimitEspeak,
-            !faults.contains(where: { $0.shows(in: phonemes) })
-        else { return false }
+        if faults.contains(where: { $0.shows(in: phonemes) }) { return false }
         if voice.isEspeak { return true }
         // A wrapper may change the text on its way to espeak-ng.
         return try saysDigits(in: style)
