@@ -84,6 +84,13 @@ struct CarrierErrorTests {
         }
     }
 
+    @Test("Twilio's code for a blocked number also names the business profile")
+    func businessProfile() throws {
+        let refusal = try result("twilio", 400, "{'code':21216}")
+        #expect(refusal.kind == .blocked && refusal.detail.contains("business profile"))
+        #expect(try !result("twilio", 400, "{'code':13225}").detail.contains("profile"))
+    }
+
     @Test("a fraud block, an invalid number and an unknown code are final")
     func destination() throws {
         let cases: [(String, Int, String)] = [

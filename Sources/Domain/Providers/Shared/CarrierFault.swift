@@ -26,5 +26,9 @@ struct CarrierFault: Sendable {
 
     static let invalidNumber = Self("the number is invalid or cannot be reached", isFinal: true)
     static let blockedNumber = Self("the carrier blocks calls to the number", isFinal: true)
+    static let blockedNumberOrProfile = Self(
+        "the number is blocked, or the account lacks the approved business profile that calls to +1 need",
+        isFinal: true
+    )
     static let blockedRegion = Self("the account may not call this country or range", isFinal: true)
 }

@@ -14,7 +14,8 @@ extension CarrierErrors {
             (.callbackURL, ["11100", "21205", "21609"]),
             (.option, ["21206", "21207", "21208", "21209", "21234", "21626"]),
             (.invalidNumber, ["13223", "13224", "21211", "21214", "21217"]),
-            (.blockedNumber, ["13225", "21202", "21216"]),
+            (.blockedNumber, ["13225", "21202"]),
+            (.blockedNumberOrProfile, ["21216"]),
             (.blockedRegion, ["13227", "21203", "21215"]),
         ],
         codes: { [try $0.text("code")] }
