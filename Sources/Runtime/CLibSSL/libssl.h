@@ -12,17 +12,17 @@ static const uint64_t clibssl_options =
 
 static inline EVP_PKEY *clibssl_generate_p256(void) { return EVP_EC_gen("P-256"); }
 
-/// The certificate's alternative name of a GEN_ type with this index, or NULL; the caller frees it with ASN1_STRING_free.
-/// The type must be one whose value is a string.
-static inline ASN1_STRING *clibssl_copy_name(const X509 *certificate, int type, int index) {
-    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
-    ASN1_STRING *found = NULL;
-    for (int at = 0; at < sk_GENERAL_NAME_num(names) && !found; at++) {
-        GENERAL_NAME *name = sk_GENERAL_NAME_value(names, at);
-        if (name->type == type && index-- == 0) found = ASN1_STRING_dup(name->d.ia5);
-    }
-    GENERAL_NAMES_free(names);
-    return found;
+/// The certificate's alternative names, or NULL; the caller frees them with GENERAL_NAMES_free.
+static inline GENERAL_NAMES *clibssl_copy_names(const X509 *certificate) {
+    return X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+}
+
+static inline int clibssl_name_count(const GENERAL_NAMES *names) { return sk_GENERAL_NAME_num(names); }
+
+/// The name at an index if it has this GEN_ type, or else NULL. The type must be one whose value is a string.
+static inline const ASN1_STRING *clibssl_name(const GENERAL_NAMES *names, int index, int type) {
+    const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, index);
+    return name->type == type ? name->d.ia5 : NULL;
 }
 
 /// Verifies a certificate against a context's authorities for a purpose; returns an X509_V_ code.

@@ -118,18 +118,16 @@ internal import Text
     }
 
     private func names(_ type: Int32) -> [[UInt8]] {
-        var found: [[UInt8]] = []
-        while found.count < 64,
-            let name = unsafe clibssl_copy_name(pointer, type, Int32(found.count))
-        {
-            defer { unsafe ASN1_STRING_free(name) }
+        guard let names = unsafe clibssl_copy_names(pointer) else { return [] }
+        defer { unsafe GENERAL_NAMES_free(names) }
+        return unsafe (0..<clibssl_name_count(names)).compactMap { index in
+            guard let name = unsafe clibssl_name(names, index, type) else { return nil }
             let bytes = unsafe UnsafeBufferPointer(
                 start: ASN1_STRING_get0_data(name),
                 count: Int(ASN1_STRING_length(name))
             )
-            found.append(unsafe Array(bytes.prefix(256)))
+            return unsafe Array(bytes.prefix(256))
         }
-        return found
     }
 
     /// The subject's organization.

@@ -20,6 +20,15 @@ package struct TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         return unsafe String(cString: text)
     }
 
+    /// Drops the queued errors of lower libraries, such as RSA's "invalid padding", that precede the protocol's own.
+    static func skipToProtocolError() {
+        while ERR_GET_LIB(ERR_peek_error()) != ERR_LIB_SSL,
+            ERR_peek_error() != ERR_peek_last_error()
+        {
+            ERR_get_error()
+        }
+    }
+
     static func verification(_ code: Int) -> String {
         unsafe String(cString: X509_verify_cert_error_string(code))
     }

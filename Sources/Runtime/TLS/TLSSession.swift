@@ -174,6 +174,7 @@ internal import CLibSSL
         case SSL_ERROR_WANT_READ: break
         case SSL_ERROR_ZERO_RETURN: hasEnded = true
         default:
+            TLSError.skipToProtocolError()
             let code = ERR_GET_REASON(ERR_peek_error())
             let reason = TLSError.takeReason()
             switch code {

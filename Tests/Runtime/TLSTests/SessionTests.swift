@@ -104,6 +104,36 @@ struct SessionTests {
         }
     }
 
+    @Test("a certificate that another key has signed is named as the fault")
+    func wrongSignature() throws {
+        let own = try authority.issue("node", names: [.dns("a.example")], days: 1)
+        // The signature is the end of the certificate.
+        var lines = own.certificate.pem.split(separator: "\n").map(Array.init)
+        let last = lines.count - (lines[lines.count - 2].count > 16 ? 2 : 3)
+        let at = lines[last].count - 8
+        lines[last][at] = lines[last][at] == "A" ? "B" : "A"
+        let pem = lines.map { String($0) + "\n" }.joined()
+        let chain = try Certificate.all(inPEM: Array(pem.utf8))
+        let client = connect(
+            try .client(trusting: [authority.certificate]),
+            as: .client(host: "a.example"),
+            to: try .server(#require(TLSIdentity(chain: chain, key: own.key)))
+        ).client
+        #expect(
+            client.failure?.description == "TLS: bad certificate: certificate signature failure"
+        )
+    }
+
+    @Test("a node's name counts wherever it stands among many")
+    func manyNames() throws {
+        let hosts = (1...300).map { "host-\($0).example" }
+        let certificate = try authority.issue("node", names: hosts.map { .dns($0) }, days: 1)
+            .certificate
+        #expect(certificate.hosts == hosts)
+        #expect(certificate.mismatch(with: ["host-65.example"]) == nil)
+        #expect(certificate.mismatch(with: ["host-301.example"]) != nil)
+    }
+
     @Test("a chain is read in any order")
     func chainOrder() throws {
         let own = try authority.issue("node", names: [.uri("n:1")], days: 1)
