@@ -77,6 +77,11 @@ package struct ClusterFacts: Sendable {
     var voters: [Node] { nodes.filter(\.isVoter) }
     var majority: Int { voters.count / 2 + 1 }
 
+    /// No node that responds belongs to a cluster.
+    var isUnfounded: Bool {
+        nodes.filter(\.isReachable).compactMap(\.condition).allSatisfy { $0 == "forming" }
+    }
+
     /// Whether anybody is known to hear it.
     func isHeard(_ node: Node) -> Bool {
         node.isReachable || links.contains { $0.to == node.number && $0.isUp }

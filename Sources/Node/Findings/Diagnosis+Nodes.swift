@@ -146,6 +146,10 @@ extension Diagnosis {
             let address = node.http.map { " at \($0)" } ?? ""
             let cause = cluster.tlsCause { $1 == node.number }
             let remedy = cause == nil ? "check its host and the network, and start it" : tlsRemedy
+            let start =
+                node.isLocal
+                ? cluster.localSetup?.command(starting: node.number)
+                : "sudo systemctl start verdict"
             found.add(
                 .nodeUnreachable,
                 .warning,
@@ -153,9 +157,8 @@ extension Diagnosis {
                     + (node.hasExpiredCertificate ? ", and its certificate has expired" : "")
                     + (cause ?? ""),
                 remedy: "stop no other node, \(remedy)",
-                command: node.isLocal
-                    ? cluster.localSetup?.command(starting: node.number)
-                    : "sudo systemctl start verdict"
+                // A node that fails in TLS is running already.
+                command: cause == nil ? start : nil
             )
         }
         if cluster.leader != nil, node.condition == "healthy", node.isCaughtUp == false {

@@ -8,7 +8,7 @@ package enum Diagnosis {
     static let tlsRemedy = "check the nodes' certificates, and that each peer_tls.ca has their CA"
     /// Their remedies would mislead while no cluster is founded.
     private static let effectsOfBootstrapWait = [
-        FindingCode.noLeader, .noMajority, .upgradeUnfinished, .nodeUnhealthy, .opensRefused,
+        FindingCode.noLeader, .noMajority, .nodeUnhealthy, .opensRefused,
     ].map(\.rawValue)
 
     /// Worst first, and symptoms before their possible causes.
@@ -26,7 +26,7 @@ package enum Diagnosis {
             ].joined()
         )
         all.removeAll { $0.code == FindingCode.notFounded.rawValue }
-        if let wait = bootstrapWait(in: cluster) {
+        if let wait = tlsRefusal(in: cluster) ?? bootstrapWait(in: cluster) {
             all = [wait] + all.filter { !effectsOfBootstrapWait.contains($0.code) }
         }
         return Finding.Severity.allCases.flatMap { severity in
@@ -34,10 +34,18 @@ package enum Diagnosis {
         }
     }
 
+    /// The nodes of a new cluster run, but TLS keeps them apart.
+    private static func tlsRefusal(in cluster: ClusterFacts) -> Finding? {
+        guard cluster.isUnfounded, let cause = cluster.tlsCause(where: { _, _ in true }) else {
+            return nil
+        }
+        let text = "no cluster can be founded, because TLS fails between the nodes\(cause)"
+        return Finding(.notFounded, .critical, text, remedy: tlsRemedy)
+    }
+
     /// A waiting node's own finding, unless a node that responds belongs to a cluster.
     private static func bootstrapWait(in cluster: ClusterFacts) -> Finding? {
-        let conditions = cluster.nodes.filter(\.isReachable).compactMap(\.condition)
-        guard conditions.allSatisfy({ $0 == "forming" }) else { return nil }
+        guard cluster.isUnfounded else { return nil }
         // The observer's own report is the newest.
         let own = cluster.nodes.filter { $0.number == cluster.observer }
         let wait = (own + cluster.nodes).flatMap(\.report.findings).first {
@@ -203,7 +211,8 @@ package enum Diagnosis {
     }
 
     private static func upgrade(of cluster: ClusterFacts) -> Finding? {
-        guard let newest = cluster.nodes.compactMap(\.release?.level).max(), newest > cluster.level
+        guard let newest = cluster.nodes.compactMap(\.release?.level).max(), newest > cluster.level,
+            !cluster.isUnfounded
         else { return nil }
         let waiting = cluster.nodes.filter { $0.release?.level ?? 0 < newest }.map { node in
             "node \(node.number) "

@@ -1,4 +1,6 @@
 @testable import TestSupport
+import Configuration
+import ConfigurationIO
 import FoundationEssentials
 import Glibc
 import HTTP
@@ -83,6 +85,33 @@ extension ClusterTests {
                 #expect(refused.status == 1 && refused.errors.contains("node 3"), "\(refused)")
                 try cluster.start(3)
                 #expect(try cluster.bootstrap().status == 0)
+            }
+        }
+
+        @Test("nodes that do not trust each other are told the reason from TLS")
+        func distrust() throws {
+            try withCluster(starts: false) { cluster in
+                try cluster.removeSetting(at: cluster.numbers)
+                let other = cluster.directory + "/other"
+                let name = try NodeConfiguration.load(cluster.configuration(of: 3)).cluster
+                for words in [["ca", "--cluster", name], ["issue", "--node", "3", "--host", "a"]] {
+                    let run = try cluster.command(["certificate"] + words + ["--dir", other])
+                    try #require(run.status == 0, "\(run)")
+                }
+                try cluster.edit(cluster.configuration(of: 3)) {
+                    $0.replacing("ca.pem", with: "other/ca.pem")
+                        .replacing("node-3.pem", with: "other/node-3/node.pem")
+                        .replacing("node-3.key", with: "other/node-3/node.key")
+                }
+                for node in cluster.numbers { try cluster.start(node) }
+                try eventually("the status names TLS") {
+                    try cluster.status().contains(/TLS: bad certificate.*\[not_founded\]/)
+                }
+                let refused = try cluster.bootstrap(seconds: 1)
+                #expect(refused.status == 1 && refused.errors.contains("TLS: bad certificate"))
+                for text in [try cluster.status(), refused.errors] {
+                    #expect(!text.contains(/start (or|the)|upgrade/), "\(text)")
+                }
             }
         }
 

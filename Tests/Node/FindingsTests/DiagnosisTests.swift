@@ -33,6 +33,23 @@ struct DiagnosisTests {
     @Test("a healthy cluster has no findings")
     func healthy() { #expect(codes(cluster).isEmpty) }
 
+    @Test("a new cluster whose nodes fail in TLS is told only that", arguments: [nil, 1])
+    mutating func distrustingFounders(observer: Int?) {
+        (cluster.observer, cluster.leader) = (observer, nil)
+        for at in cluster.nodes.indices {
+            cluster.nodes[at].condition = "forming"
+            cluster.nodes[at].release = ("0.10.0", 9)
+            cluster.nodes[at].isReachable = observer == nil || at == 0
+        }
+        let stopped = Diagnosis.findings(of: cluster).map(\.line).joined()
+        #expect(stopped.contains("start the other nodes") && !stopped.contains("upgrade"))
+
+        cluster.tlsErrors = [2, 3].map { (1, $0, "TLS: bad certificate") }
+        let lines = Diagnosis.findings(of: cluster).map(\.line)
+        #expect(codes(cluster).first == "critical not_founded")
+        #expect(lines.allSatisfy { $0.contains("TLS: bad certificate") && !$0.contains("start") })
+    }
+
     @Test("refused opens are summed over the nodes, and end with a success anywhere or with time")
     mutating func refusedOpens() {
         let recent = times(every: Self.second, ago: 0)

@@ -73,7 +73,20 @@ private struct BootstrapRun {
         }
         guard !obstacles.isEmpty else { return }
         let result = "no node has founded the cluster; see verdict status"
-        throw failure(isAnyResponding ? .no : .unreachable, result, obstacles)
+        let refusals = file.nodes.flatMap(tlsRefusals)
+        throw failure(
+            isAnyResponding ? .no : .unreachable,
+            result,
+            refusals.isEmpty ? obstacles : refusals
+        )
+    }
+
+    /// To a node's own 503, a peer that fails in TLS looks like a stopped one.
+    private func tlsRefusals(at node: ClusterFile.Node) -> [String] {
+        let view = try? file.send(.cluster(), to: node, within: Self.requestTimeout).value
+        return (view?.links ?? []).compactMap { link in
+            link.tls_error.map { "node \(link.from) to node \(link.to): \($0)" }
+        }
     }
 
     func awaitReadiness() throws(CommandFailure) {
