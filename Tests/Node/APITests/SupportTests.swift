@@ -174,9 +174,16 @@ struct SupportTests {
             let phone = Phone(cluster, "va_1")
             try phone.post()
             try phone.press("9")
-            #expect(
-                try cluster.send(as: "auditor", "POST", "/v1/subjects/ann/unlock").status == 403
-            )
+            for token in [VirtualCluster.token(of: "auditor"), cluster.document.tokens.read] {
+                let refusal = try cluster.send(
+                    "POST",
+                    "/v1/subjects/ann/unlock",
+                    at: 1,
+                    token: token
+                )
+                #expect(refusal.status == 403 && refusal.text.contains(#"lacks the scope unlock""#))
+                #expect(refusal.headers.first("www-authenticate")?.hasSuffix(#""unlock""#) == true)
+            }
             for path in [
                 "/v1/subjects/ann/erase", "/v1/attempts/va_1/erase", "/v1/backups",
                 "/v1/cluster/leader",

@@ -114,7 +114,10 @@ extension APIClient {
     /// - Returns: the refusal to send, unless the client has one of the scopes.
     package func refusal(needing needed: [Scope]) -> Problem? {
         guard let first = needed.first, !needed.contains(where: scopes.contains) else { return nil }
-        guard isRole, first != .speak else { return .forbidden(needs: first.rawValue) }
+        // No role token stands for these two.
+        guard isRole, first != .speak, first != .unlock else {
+            return .forbidden(needs: first.rawValue)
+        }
         // Release 0.1.0 names the role in `WWW-Authenticate`.
         let role = Scope.ingest.contains(first) ? "ingest" : first.rawValue
         var problem = Problem.forbidden(needs: role)

@@ -47,7 +47,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .showSubject:
             Row("show_subject", [.get], "/v1/subjects/{subject}", [.read], holdLimit: true)
         case .unlockSubject:
-            Row("unlock_subject", [.post], "/v1/subjects/{subject}/unlock", [.operate, .unlock])
+            Row("unlock_subject", [.post], "/v1/subjects/{subject}/unlock", [.unlock, .operate])
         case .eraseSubject:
             Row("erase_subject", [.post], "/v1/subjects/{subject}/erase", [.operate])
         case .eraseAttempt:
