@@ -41,6 +41,35 @@ extension ClusterTests {
             #expect(cluster.isRunning(1))
         }
 
+        @Test("a node that has no descriptor for its log names the limit, and not the disk")
+        func noDescriptorForLog() throws {
+            let cluster = try LocalCluster(nodes: 1)
+            let writer = try Connection(port: cluster.httpPort(1))
+            try writer.send(Wire.request("GET", "/livez", token: nil))
+            #expect(try writer.receive().response?.status == 200)
+            let limit = try Child(
+                running: "/usr/bin/prlimit",
+                ["prlimit", "--pid", "\(cluster.child(1).process)", "--nofile=3:3"],
+                output: cluster.directory + "/limit.out",
+                errors: cluster.directory + "/limit.err"
+            )
+            try #require(try limit.exitStatus() == 0)
+            for number in 1...2000 where cluster.isRunning(1) {
+                let open = Wire.request(
+                    "PUT",
+                    "/v1/attempts/va_\(number)",
+                    token: cluster.document.tokens.ingest,
+                    body: LocalCluster.longOpenBody
+                )
+                guard (try? writer.send(open)) != nil, (try? writer.receive().response) != nil
+                else { break }
+            }
+            try eventually("the node has stopped") { !cluster.isRunning(1) }
+            let log = try cluster.log(1)
+            #expect(log.contains(/the node stops.*remedy="raise .*ulimit -n/), "\(log)")
+            #expect(!log.contains("check the disk"))
+        }
+
         @Test(
             "who sends hundreds of dear requests ahead and reads no answer holds up nobody, and gets all in the end"
         )

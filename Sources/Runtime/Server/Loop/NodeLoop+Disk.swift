@@ -1,3 +1,4 @@
+import Glibc
 import Journal
 import Reactor
 import Replica
@@ -16,8 +17,8 @@ extension NodeLoop {
             // system may call it clean: this process's memory is no evidence any more.
             log.error(
                 "journal",
-                "log write failed; the node stops; check the disk, then restart the node",
-                ["error": .text(describe(error))]
+                "log write failed; the node stops",
+                ["error": .text(describe(error)), "remedy": .text(error.remedy)]
             )
             end(.failed)
         case .read(let number, let result):
@@ -41,8 +42,8 @@ extension NodeLoop {
         case .batch(_, .failure(let error), _, _):
             log.error(
                 "intake",
-                "intake write failed; the node stops; check the disk, then restart the node",
-                ["error": .text(describe(error))]
+                "intake write failed; the node stops",
+                ["error": .text(describe(error)), "remedy": .text(error.remedy)]
             )
             end(.failed)
         case .noRoom(let number, let error):
@@ -54,5 +55,18 @@ extension NodeLoop {
             replica.intakeFoundNoRoom(number, error, at: now)
         case .read: fatalError("invariant broken: nothing is read of the intake")
         }
+    }
+}
+
+extension DiskError {
+    /// A file can also fail to open on a healthy disk.
+    fileprivate var remedy: String {
+        let step =
+            switch code {
+            case EMFILE: "raise the process's limit of file descriptors (ulimit -n, or LimitNOFILE)"
+            case ENFILE: "raise the system's limit of file descriptors (fs.file-max)"
+            default: "check the disk"
+            }
+        return "\(step), then restart the node"
     }
 }
