@@ -52,10 +52,32 @@ extension World {
         guard let person = plan.upkeep?.people[person], let process = host.process, !host.isPaused,
             process.replica.machine.level >= .three
         else { return }
+        if isHealing { confirmDate(at: process) }
         var request = ErasureRequest(person: person, acknowledged: UInt64(oracle.acknowledgedIndex))
         guard let single else { return run(SubjectErasure.query(person.subject), request, process) }
         request.isOfSubject = false
         commit(Erasure([single], request: origin(at: host).request), request, process)
+    }
+
+    /// Does what `verdict clock confirm` does, if the log's removal waits after a leap to the true date.
+    ///
+    /// The nodes confirm such a date themselves only after hours, which no run lasts.
+    private func confirmDate(at process: Process) {
+        let (calendar, time) = (process.replica.machine.calendar, process.replica.machine.time)
+        guard process.replica.isServing, calendar.retentionDelay(at: time) > 0 else { return }
+        let host = host(of: process)
+        let date = LogTime(milliseconds: host.wall(at: now).milliseconds)
+        let command = Command.clock(.confirm(date, request: origin(at: host).request))
+        erasures.lastContext += 1
+        let context = erasures.lastContext
+        guard
+            case .taken(let id) = process.replica.submit(
+                command,
+                context: context,
+                at: instant(of: process)
+            )
+        else { return }
+        checker.submitted(command, as: id)
     }
 
     /// The replica reports on an erasure that waits.
