@@ -101,7 +101,7 @@ tests:
       - {eval_time: 8m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
       - {eval_time: 20m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
 
-  - name: "VerdictOpensRefused: only after a restart it outlasts its finding, until a success or for an hour"
+  - name: "VerdictOpensRefused: it outlasts its finding, until a success or for an hour"
     interval: 1m
     input_series:
       - series: 'verdict_findings{code="opens_refused",severity="critical",job="verdict",instance="a"}'
@@ -109,17 +109,10 @@ tests:
       - series: 'verdict_http_requests_total{route="open_attempt",status="201",job="verdict",instance="a"}'
         values: 0x29 1x50
       - {series: 'verdict_findings{code="opens_refused",severity="critical",job="idle",instance="a"}', values: 1x9 0x70}
-      - {series: 'verdict_findings{code="opens_refused",severity="critical",job="old",instance="a"}', values: 1x9 0x70}
-      - {series: 'process_start_time_seconds{job="verdict",instance="a"}', values: -86400x9 stale 660x70}
-      - {series: 'process_start_time_seconds{job="idle",instance="a"}', values: -86400x9 600x70}
-      - {series: 'process_start_time_seconds{job="old",instance="a"}', values: -86400x80}
     promql_expr_test:
       - eval_time: 9m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictOpensRefused", alertstate="firing"})'
-        exp_samples:
-          - {labels: '{job="verdict"}', value: 1}
-          - {labels: '{job="idle"}', value: 1}
-          - {labels: '{job="old"}', value: 1}
+        exp_samples: [{labels: '{job="verdict"}', value: 1}, {labels: '{job="idle"}', value: 1}]
       - eval_time: 10m
         expr: *firing
         exp_samples: [{labels: '{job="verdict"}', value: 1}, {labels: '{job="idle"}', value: 1}]
@@ -129,6 +122,29 @@ tests:
       - {eval_time: 30m, expr: *firing, exp_samples: [{labels: '{job="idle"}', value: 1}]}
       - {eval_time: 69m, expr: *firing, exp_samples: [{labels: '{job="idle"}', value: 1}]}
       - {eval_time: 70m, expr: *firing, exp_samples: []}
+
+  # Only a knew of the refusals, and its host is down from 15m to 19m. In "repaired", an open succeeds at 17m.
+  - name: "VerdictOpensRefused: it stays while the leader's host reboots, and ends with a success"
+    interval: 1m
+    input_series:
+      - series: 'verdict_findings{code="opens_refused",severity="critical",job="verdict",instance="a"}'
+        values: &finding 1x14 stale _x4 0x20
+      - {series: 'process_start_time_seconds{job="verdict",instance="a"}', values: &reboot -86400x14 stale _x4 1200x20}
+      - {series: 'process_start_time_seconds{job="verdict",instance="b"}', values: -86400x40}
+      - series: 'verdict_http_requests_total{route="open_attempt",status="201",job="verdict",instance="b"}'
+        values: 7x40
+      - series: 'verdict_findings{code="opens_refused",severity="critical",job="repaired",instance="a"}'
+        values: *finding
+      - {series: 'process_start_time_seconds{job="repaired",instance="a"}', values: *reboot}
+      - {series: 'process_start_time_seconds{job="repaired",instance="b"}', values: -86400x40}
+      - series: 'verdict_http_requests_total{route="open_attempt",status="201",job="repaired",instance="b"}'
+        values: 7x16 8x23
+    promql_expr_test:
+      - eval_time: 16m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictOpensRefused", alertstate="firing"})'
+        exp_samples: [{labels: '{job="verdict"}', value: 1}, {labels: '{job="repaired"}', value: 1}]
+      - {eval_time: 17m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 40m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
 
   - name: "VerdictOpensRefused: a lost majority pages instead, also just after its return"
     interval: 1m
@@ -191,7 +207,6 @@ tests:
       - {series: 'verdict_webhook_retries{webhook="crm",job="verdict",instance="a"}', values: 1x40}
       - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="verdict",instance="a"}'
         values: 0x29 9+9x10
-      - {series: 'process_start_time_seconds{job="verdict",instance="a"}', values: -86400x9 stale 660x30}
     promql_expr_test:
       - eval_time: 10m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"})'
@@ -200,23 +215,48 @@ tests:
       - {eval_time: 29m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
       - {eval_time: 30m, expr: *firing, exp_samples: []}
 
-  - name: "VerdictOutcomesUndelivered: an idle webhook does not hold it after a restart, nor do retries without one"
+  # Only a knew of the failures, and its host is down from 15m to 19m. In "repaired", b delivers one item at 17m.
+  - name: "VerdictOutcomesUndelivered: it stays while the leader's host reboots, and ends with a delivery"
+    interval: 1m
+    input_series:
+      - series: 'verdict_findings{code="outcomes_undelivered",severity="critical",job="verdict",instance="a"}'
+        values: &finding 1x14 stale _x4 0x20
+      - {series: 'process_start_time_seconds{job="verdict",instance="a"}', values: &reboot -86400x14 stale _x4 1200x20}
+      - {series: 'process_start_time_seconds{job="verdict",instance="b"}', values: -86400x40}
+      - {series: 'verdict_webhook_retries{webhook="crm",job="verdict",instance="b"}', values: 12x40}
+      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="verdict",instance="b"}'
+        values: 0x40
+      - series: 'verdict_findings{code="outcomes_undelivered",severity="critical",job="repaired",instance="a"}'
+        values: *finding
+      - {series: 'process_start_time_seconds{job="repaired",instance="a"}', values: *reboot}
+      - {series: 'process_start_time_seconds{job="repaired",instance="b"}', values: -86400x40}
+      - {series: 'verdict_webhook_retries{webhook="crm",job="repaired",instance="b"}', values: 12x16 11x23}
+      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="repaired",instance="b"}'
+        values: 0x16 1x23
+    promql_expr_test:
+      - eval_time: 16m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"})'
+        exp_samples: [{labels: '{job="verdict"}', value: 1}, {labels: '{job="repaired"}', value: 1}]
+      - {eval_time: 17m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 40m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+
+  - name: "VerdictOutcomesUndelivered: an idle webhook does not hold it, and retries hold it for an hour at most"
     interval: 1m
     input_series:
       - series: 'verdict_findings{code="outcomes_undelivered",severity="critical",job="idle",instance="a"}'
-        values: 1x9 0x10
-      - {series: 'verdict_webhook_lag{webhook="other",job="idle",instance="a"}', values: 50x20}
-      - {series: 'verdict_webhook_retries{webhook="other",job="idle",instance="a"}', values: 0x20}
-      - {series: 'process_start_time_seconds{job="idle",instance="a"}', values: -86400x9 600x10}
-      - series: 'verdict_findings{code="outcomes_undelivered",severity="critical",job="old",instance="a"}'
-        values: 1x9 0x10
-      - {series: 'verdict_webhook_retries{webhook="other",job="old",instance="a"}', values: 1x20}
-      - {series: 'process_start_time_seconds{job="old",instance="a"}', values: -86400x20}
+        values: 1x9 0x70
+      - {series: 'verdict_webhook_lag{webhook="other",job="idle",instance="a"}', values: 50x80}
+      - {series: 'verdict_webhook_retries{webhook="other",job="idle",instance="a"}', values: 0x80}
+      - series: 'verdict_findings{code="outcomes_undelivered",severity="critical",job="retrying",instance="a"}'
+        values: 1x9 0x70
+      - {series: 'verdict_webhook_retries{webhook="other",job="retrying",instance="a"}', values: 1x80}
     promql_expr_test:
       - eval_time: 9m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"})'
-        exp_samples: [{labels: '{job="idle"}', value: 1}, {labels: '{job="old"}', value: 1}]
-      - {eval_time: 10m, expr: *firing, exp_samples: []}
+        exp_samples: [{labels: '{job="idle"}', value: 1}, {labels: '{job="retrying"}', value: 1}]
+      - {eval_time: 10m, expr: *firing, exp_samples: [{labels: '{job="retrying"}', value: 1}]}
+      - {eval_time: 68m, expr: *firing, exp_samples: [{labels: '{job="retrying"}', value: 1}]}
+      - {eval_time: 70m, expr: *firing, exp_samples: []}
 
   - name: "VerdictNotMonitored: one of two clusters loses its targets"
     interval: 1m

@@ -15,8 +15,10 @@ groups:
             verdict_findings{severity="critical"} unless on (job, instance) max_over_time(verdict_ready[2m]) == 0
           )
 
-      # Only a finding starts one of the next three pages. A node forgets its results when it restarts, so for an hour
-      # after a restart the last `or` of each keeps a firing page until a success.
+      # Only a finding starts one of the next three pages. A node forgets its results when it stops, so the last `or` of
+      # each keeps a firing page until a success, for at most an hour.
+
+      # Every node sees each outcome, so VerdictNobodyVerifies needs that only after a restart.
       # While no node responds there is no start time, so the first minutes of that count as a restart too.
       - record: job:verdict_restarting:group
         expr: |
@@ -53,7 +55,7 @@ groups:
           group by (job) (
             code:verdict_critical_findings:max{code="opens_refused"} > 0
             or ALERTS{alertname="VerdictOpensRefused", alertstate="firing"}
-              and on (job) job:verdict_restarting:group
+              and on (job) max_over_time(code:verdict_critical_findings:max{code="opens_refused"}[1h]) > 0
               unless on (job) increase(verdict_http_requests_total{route="open_attempt", status=~"2.."}[5m]) > 0
           )
           unless on (job) max_over_time(ALERTS{
@@ -73,7 +75,8 @@ groups:
             or min_over_time(code:verdict_critical_findings:max{code="webhook_paused"}[5m]) > 0
             or verdict_webhook_retries > 0
               and on (job) ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"}
-              and on (job) job:verdict_restarting:group
+              and on (job) max_over_time(
+                code:verdict_critical_findings:max{code=~"outcomes_undelivered|webhook_paused"}[1h]) > 0
               unless on (job, webhook) increase(verdict_webhook_deliveries_total{result="delivered"}[5m]) > 0
           )
           unless on (job) max_over_time(ALERTS{alertname="VerdictNoMajority", alertstate="firing"}[10m])
