@@ -92,8 +92,9 @@ def state(cluster: Cluster, attempt: str) -> str:
     return json.loads(cluster.request(1, "GET", f"/v1/attempts/{attempt}", role="read")[1])["state"]
 
 
-def approves(cluster: Cluster, speech: list[str], language: str, flow: str = "all", **variables: str) -> bool:
-    attempt = open_attempt(cluster, f"pay-{next(SERIALS)}", flow=flow, language=language, variables=variables)
+def approves(cluster: Cluster, speech: list[str], language: str | None, flow: str = "all", **variables: str) -> bool:
+    chosen = {"language": language} if language else {}
+    attempt = open_attempt(cluster, f"pay-{next(SERIALS)}", flow=flow, variables=variables, **chosen)
     error = agi.play(cluster, attempt, speech, "1")["error"]
     assert not error or "cannot say" in error, error
     assert state(cluster, attempt) == ("open" if error else "verified")
@@ -185,6 +186,18 @@ def hidden_espeak(cluster: Cluster) -> None:
     assert approves(cluster, speech, "ru", amount="1234567.89 RUB")
     assert sum(text.isdigit() for text in texts.read_text().splitlines()) <= 10, texts.read_text()
     cluster.environment = usual
+
+
+def hidden_language(cluster: Cluster) -> None:
+    """The flow has no language, so only the script knows that it speaks Czech."""
+    czech, sound = cluster.directory / "say-czech", cluster.directory / "say-english"
+    czech.write_text("espeak-ng --stdin --stdout -b 1 -v cs\n")
+    sound.write_text("espeak-ng --stdin --stdout -b 1 -v en\n")
+    says_thousands = next(iter(ESPEAKS)) == "1.51"
+    cases = (czech, 20_000_000, not says_thousands), (czech, 250, True), (sound, 20_000_000, True)
+    for script, amount, is_said in cases:
+        is_approved = approves(cluster, ["sh", str(script)], None, "plain", amount=f"{amount} CZK")
+        assert is_approved == is_said, (script.name, amount)
 
 
 def espeak_runs(cluster: Cluster) -> None:
@@ -323,6 +336,7 @@ def main() -> None:
                 "variables": {"total": "money", "order": "text"},
                 "languages": {"cs": total, "uk": total},
             },
+            "plain": payment | prompt,
             "all": payment | prompt | {"languages": dict.fromkeys(espeak_voices(), prompt)},
             "hotline": approval | {"language": "uk", "prompt": "Банк, (044) 3901234: {detail}."},
             "chinese": payment | {"language": "zh-CN", "prompt": CHINESE},
@@ -337,6 +351,7 @@ def main() -> None:
         extra_runs(cluster)
         swapped_voice(cluster)
         hidden_espeak(cluster)
+        hidden_language(cluster)
         espeak_runs(cluster)
         gaps(cluster)
         long_payees(cluster)
