@@ -19,8 +19,10 @@ import urllib.parse
 from collections import Counter
 from collections.abc import Iterator
 from concurrent import futures
+from functools import partial
 from pathlib import Path
 
+from kit.server import Handler, Server
 from kit.signer import twilio_headers
 
 from cluster import NODES, Cluster, local_cluster, substitute, wait_until
@@ -28,6 +30,7 @@ from cluster import NODES, Cluster, local_cluster, substitute, wait_until
 CODE = "48291377"
 TARGET = "https://bank.example/ok"
 SUBJECT = "ann-8472"
+VARIABLES = [f"v{number}" for number in range(16)]
 INTERNET, HOSTED = "127.0.0.2", "127.0.0.3"
 EXAMPLES = Path("cluster/examples")
 USER = pwd.getpwuid(os.getuid()).pw_name
@@ -257,6 +260,68 @@ def check_support(cluster: Cluster, tls: ssl.SSLContext) -> None:
     assert SUBJECT not in balancer_logs(cluster)
 
 
+def longest_flow() -> str:
+    """Its response to a wrong code has a header for each of two recordings, and one for the variables' numbers.
+
+    A third recording would be the first prompt, and then the flow could have no variables, which take more room.
+    """
+    # The Japanese word for the star key is the longest, and takes more bytes than its placeholder.
+    recording = {"text": "{fraud_key}" * 90 + "я" * 5, "audio": "https://bank.example/".ljust(2048, "a")}
+    flow = {"kind": "code", "full_prompt": True, "fraud_key": "*", "language": "ja-JP"}
+    prompt = " ".join(f"{{{name}}}" for name in VARIABLES)
+    prompts = {"prompt": prompt, "retry_prompt": recording, "entry_prompt": recording}
+    return json.dumps(flow | prompts | {"variables": dict.fromkeys(VARIABLES, "characters")})
+
+
+def check_longest_messages(cluster: Cluster, client: Client) -> None:
+    """Passes the longest request that a node accepts by default, and the longest headers that it writes."""
+    # Only Asterisk gets the numbers, and only those of variables with a currency. Spelling makes them longer.
+    variables = dict.fromkeys(VARIABLES, "$".ljust(256, "1"))
+    opening = {"flow": "longest", "challenge": {"digits": CODE}, "variables": variables}
+    path = "/v1/attempts/va_longest"
+    headers = {"Authorization": f"Bearer {client.tokens['ingest']}", "Padding": "a" * 16_000}
+    status, text = client.send("PUT", f"{path}?{'a' * 8000}", headers, json.dumps(opening).ljust(65_536))
+    assert status == 201, f"{status} {text}"
+
+    secret = cluster.file["providers"]["asterisk"]["secret"]
+    call = {"AccountSid": "AC" + "0" * 32, "CallSid": "CA" + "0" * 32, "CallStatus": "in-progress"}
+    for query, form in (("", call), ("?step=1", call | {"Digits": "0" * len(CODE)})):
+        path = f"/v1/callbacks/asterisk/va_longest{query}"
+        headers = twilio_headers(secret, client.origin + path, form)
+        client.connection.request("POST", path, urllib.parse.urlencode(form), headers)
+        response = client.connection.getresponse()
+        text = response.read().decode()
+        assert response.status == 200, f"{path}: {response.status} {text}"
+    size = sum(len(f"{name}: {value}\r\n") for name, value in response.getheaders())
+    print(f"the longest headers have {size} bytes")
+    assert 21_000 < size < 23_000, "the size has changed; correct nginx.conf and docs/operate/regions.md"
+
+
+def check_server_name() -> None:
+    """Without a fixed SNI, HAProxy 3.3 sends and verifies the request's Host. Debian's version only omits the SNI."""
+    names: set[str | None] = set()
+
+    class Node(Handler):
+        def do_GET(self) -> None:
+            if self.path not in ("/readyz", "/routez"):
+                names.add(getattr(self.connection, "requested_name", None))
+            self.respond(200, b"ready")
+
+    with local_cluster() as cluster:
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(cluster.directory / "node-1.pem", cluster.directory / "node-1.key")
+        tls.sni_callback = lambda connection, name, _: setattr(connection, "requested_name", name)
+        with Server(Node, tls=tls) as node:
+            cluster.addresses = dict.fromkeys(cluster.addresses, f"127.0.0.1:{node.port}")
+            certificate, key = certify(cluster)
+            start_haproxy(cluster, certificate, key)
+            for port, path in ((cluster.port, "/.well-known/jwks.json"), (support_port(cluster), "/console/")):
+                client = Client(cluster, ssl.create_default_context(cafile=certificate))
+                client.connection.port = port
+                response = wait_until("HAProxy responds", partial(client.send, "GET", path, {"Host": "bank.example"}))
+                assert response == (200, "ready") and names == {"verdict.internal"}, (path, response, names)
+
+
 def balancer_logs(cluster: Cluster) -> str:
     return "".join(path.read_text() for path in cluster.directory.glob("balancer*.log"))
 
@@ -320,12 +385,15 @@ def crash(cluster: Cluster, tls: ssl.SSLContext) -> None:
 
 
 def main(balancer: str) -> None:
+    if balancer == "haproxy":
+        check_server_name()
     with local_cluster() as cluster:
         certificate, key = certify(cluster)
         tls = ssl.create_default_context(cafile=certificate)
         client, *clients = (Client(cluster, tls) for _ in range(5))
         # The rest of the node's own `public` line becomes a comment.
         cluster.configure({"\n  public:": f'\n  timers: {{drain_ms: 3000}}, public: "{client.origin}", //'})
+        cluster.configure({"flows: {": f"flows: {{ longest: {longest_flow()},"})
         cluster.start(*NODES)
         {"haproxy": start_haproxy, "nginx": start_nginx}[balancer](cluster, certificate, key)
         wait_until("the balancer serves", lambda: client.send("GET", "/.well-known/jwks.json", {})[0] == 200)
@@ -334,6 +402,7 @@ def main(balancer: str) -> None:
         check_subjects(cluster, client)
         check_support(cluster, tls)
         check_outsiders(cluster, tls)
+        check_longest_messages(cluster, client)
         client.connection.close()
         check_waiting(cluster, tls)
 
