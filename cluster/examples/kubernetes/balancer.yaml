@@ -4,7 +4,7 @@ kind: Service
 metadata: {name: balancer, namespace: verdict}
 spec:
   type: LoadBalancer
-  # Keeps the clients' addresses, by which HAProxy admits them.
+  # Keeps the clients' addresses, by which HAProxy admits them, unless the cloud's balancer is itself a proxy.
   externalTrafficPolicy: Local
   selector: {app: balancer}
   ports: [{name: https, port: 443}]

@@ -12,6 +12,8 @@ from cluster import wait_until
 
 HERE = Path(__file__).parent
 CONTROL_PLANE = "10.200.0.1"
+# A second address of the control plane, outside the backend's network.
+INTERNET = "10.200.0.2"
 POD_NETWORK = "10.201.0.0/16"
 PAUSE_IMAGE = "registry.example/pause:1"
 ZONES = {1: "zone-a", 2: "zone-b", 3: "zone-c", 4: "zone-b"}
@@ -60,6 +62,7 @@ class Kubernetes:
         os.environ["KUBECONFIG"] = str(self.kubeconfig)
         run("ip link add bridge0 type bridge")
         run(f"ip address add {CONTROL_PLANE}/24 dev bridge0")
+        run(f"ip address add {INTERNET}/24 dev bridge0")
         run("ip link set bridge0 up")
         Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
         self.start_control_plane()

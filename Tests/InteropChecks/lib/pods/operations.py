@@ -14,9 +14,9 @@ import sys
 import time
 from pathlib import Path
 
-from kube import CONTROL_PLANE, SPARE_WORKER, Kubernetes, kubectl, listed, succeeds
+from kube import CONTROL_PLANE, INTERNET, SPARE_WORKER, Kubernetes, kubectl, listed, succeeds
 from operator_shell import Operator
-from traffic import Traffic, balancer_addresses
+from traffic import TARGET, TWILIO_SECRET, Caller, Traffic, balancer_addresses
 
 from cluster import substitute, wait_until
 
@@ -59,6 +59,64 @@ def install() -> None:
     operator.run(f"sed -i 's|10.9.0.0/16|{CONTROL_PLANE}|' haproxy.cfg")
     operator.follow("Put a balancer in front")
     assert {node: pod["spec"]["nodeName"] for node, pod in pods().items()} == {n: f"worker-{n}" for n in (1, 2, 3)}
+
+
+def check_who_gets_in() -> None:
+    for address in balancer_addresses():
+        # A cloud balancer that proxies would connect from the backend's network.
+        for source, status in ((INTERNET, "403"), (CONTROL_PLANE, "401")):
+            options = f"--interface {source} --resolve verdict.example:443:{address} --cacert chain.pem"
+            output = operator.run(operator.block("Check who gets in", 1, {"curl": f"curl {options}"}))
+            assert output.split()[-1] == status, output
+
+
+def store_what_no_secret_holds() -> None:
+    def stored() -> list[str]:
+        return [secret["metadata"]["resourceVersion"] for secret in listed("secrets")]
+
+    before = stored()
+    operator.run("cp -a prod/node-3 intact")
+    for mistake, cause in (
+        ("ln -sf ../ca.pem ca.pem", "link or directory prod/node-3/ca.pem"),
+        ("mkdir tls && mv node.key tls && sed -i 's|node.key|tls/&|g' verdict.json5", "directory prod/node-3/tls"),
+        ("sed -i 's|ca.pem|../&|' verdict.json5", "ca.pem"),
+    ):
+        operator.run("cd prod/node-3", mistake, "verdict check-config verdict.json5")
+        output = operator.run("./verdict-pods store", status=1)
+        assert cause in output and "no Secret was changed" in output, output
+        operator.run("rm -r prod/node-3", "cp -a intact prod/node-3")
+    assert stored() == before
+    operator.run("rm -r prod/node-3", "ln -s ../intact prod/node-3")
+    assert "secret/verdict-3" in operator.run("./verdict-pods store")
+    operator.run("rm prod/node-3", "mv intact prod/node-3")
+
+
+def hold_a_caller() -> None:
+    entry = f'twilio: {{ secrets: ["{TWILIO_SECRET}"] }},'
+    operator.run(f"sed -i 's|// twilio: .*|{entry}|' prod/node-*/secrets.json5")
+    operator.follow("Change the configuration")
+    balancers = {pod["status"]["podIP"]: pod["metadata"]["name"] for pod in listed("pods", "--selector=app=balancer")}
+    addresses = balancer_addresses()
+    caller = Caller(traffic, addresses[0], "va_held")
+    majority = "statefulset/verdict-2", "statefulset/verdict-3"
+    kubectl("scale", *majority, "--replicas", "0")
+    wait_until("only node 1 is left", lambda: list(pods()) == [1])
+
+    def is_held_by_a_backup(address: str) -> bool:
+        caller.go_on(address)
+        assert caller.is_held, f"the call went to {caller.url}"
+        return bool(re.search(r"/va_held 200 \d+ verdict/hold1 ", kubectl("logs", balancers[address])))
+
+    def is_verified() -> bool:
+        caller.go_on(addresses[0])
+        return caller.url.startswith(TARGET)
+
+    for address in addresses:
+        wait_until(f"{address} holds the caller", lambda address=address: is_held_by_a_backup(address))
+    kubectl("scale", *majority, "--replicas", "1")
+    wait_until("the held caller is verified", is_verified)
+    traffic.outcomes["va_held"] = "verified"
+    operator.run("./verdict-pods wait")
 
 
 def rotate_a_token() -> None:
@@ -212,6 +270,9 @@ try:
     announce("install")
     install()
     traffic = Traffic(operator.home)
+    for step in (check_who_gets_in, store_what_no_secret_holds, hold_a_caller):
+        announce(step.__name__)
+        step()
     planned = back_up, rotate_a_token, renew_the_certificates, restart_with_a_typo, upgrade, replace_a_node
     for step in (*planned, replace_a_volume):
         announce(step.__name__)

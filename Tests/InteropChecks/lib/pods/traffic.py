@@ -6,12 +6,18 @@ import itertools
 import json
 import ssl
 import threading
+import urllib.parse
+import xml.etree.ElementTree as ElementTree
 from collections.abc import Iterator
 from pathlib import Path
 
+from kit.signer import twilio_headers
 from kube import listed
 
 CODE = "482913"
+ORIGIN = "https://verdict.example"
+TARGET = "https://bank.example/ivr/verified"
+TWILIO_SECRET = "0123456789abcdef" * 2
 PAUSE_SECONDS = 0.1
 # How many verifications use one list of the balancer's pods.
 ENDPOINTS_LIFETIME = 10
@@ -87,3 +93,33 @@ class Traffic:
         for (attempt, state), address in zip(expected.items(), itertools.cycle(balancer_addresses()), strict=False):
             status, body = self.send(address, "GET", f"/v1/attempts/{attempt}", token=token)
             assert (status, body.get("state")) == (200, state), f"{attempt} was {state}: {status} {body}"
+
+
+class Caller:
+    """A call through Twilio, which has heard the prompt. An error would end it, so every response must be 200."""
+
+    def __init__(self, traffic: Traffic, address: str, attempt: str) -> None:
+        body = {"flow": "login", "subject": attempt, "challenge": {"digits": CODE}, "targets": {"verified": TARGET}}
+        assert traffic.send(address, "PUT", f"/v1/attempts/{attempt}", body)[0] == 201
+        self.tls = traffic.tls
+        self.url = f"{ORIGIN}/v1/callbacks/twilio/{attempt}"
+        self.keys: dict[str, str] = {}
+        self.is_held = False
+        self.go_on(address)
+
+    def go_on(self, address: str) -> None:
+        """Sends the request that the last document has asked for."""
+        form = {"AccountSid": "AC" + "0" * 32, "CallSid": "CA" + "0" * 32, "CallStatus": "in-progress"} | self.keys
+        headers = twilio_headers(TWILIO_SECRET, self.url, form)
+        with contextlib.closing(http.client.HTTPSConnection(address, timeout=15, context=self.tls)) as connection:
+            connection.request("POST", self.url.removeprefix(ORIGIN), urllib.parse.urlencode(form), headers)
+            response = connection.getresponse()
+            text = response.read().decode()
+        assert response.status == 200, f"{self.url} got {response.status} {text}"
+        document = ElementTree.fromstring(text)
+        gather = document.find("Gather")
+        link = document.findtext("Redirect") if gather is None else gather.get("action")
+        assert link, f"the call has ended: {text}"
+        self.url = urllib.parse.urljoin(self.url, link).partition("#")[0]
+        self.keys = {} if gather is None else {"Digits": CODE}
+        self.is_held = response.getheader("Verdict-Pending") == "hold"
