@@ -86,10 +86,7 @@ final class AmountCheck {
             if let isFaulty = try check.repeatsFaultOfHost(among: faults) { return !isFaulty }
             // A slow voice would keep its caller waiting, and is unlikely to be espeak-ng.
             if isVoiceSlow, !voice.usesEspeak { return true }
-            let doubtful = numbers.filter {
-                limits.isDoubtfulInEspeak($0.whole, withFraction: $0.hasFraction)
-            }
-            return try !check.hearsAny(of: NumberFault.possible(in: Set(doubtful.map(\.rounded))))
+            return try !check.hearsFault(in: numbers, of: limits)
         }
         if faults.contains(where: { $0.shows(in: phonemes) }) { return false }
         if voice.isEspeak { return true }

@@ -11,6 +11,13 @@ enum NumberFault {
         return audible.map(silent) + pairs.map { .confused($0.0, with: $0.1) }
     }
 
+    /// Those of the numbers from a million on; the commonest, which says millions as thousands, comes first.
+    static func ofMillions(in numbers: Set<SpokenNumber>) -> [NumberFault] {
+        let millions = Set(numbers.filter { $0.whole >= SpokenNumber.million }.map(\.rounded))
+        return millions.map(\.whole).sorted(by: >).map { .confused("\($0)", with: "\($0 / 1000)") }
+            + possible(in: millions)
+    }
+
     var texts: [String] {
         switch self {
         case .silent(let text): [text]

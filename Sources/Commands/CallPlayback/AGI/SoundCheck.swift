@@ -1,11 +1,15 @@
 import Audio
 import Client
 import Configuration
+import Providers
 
 /// Looks for espeak-ng's faults in a voice that gives no phonemes, since a script or a server can hide that program.
 ///
 /// Each sound costs a run, so it tries only the faults that espeak-ng is known to have.
 struct SoundCheck {
+    /// A comparison that starts within this time ends within twice as much, unless the voice is slow.
+    private static let timeForMillions = Duration.milliseconds(500)
+
     private let voice: SpeechCommand
     private let style: CallDocument.Speech
     private var sounds: [String: Sound] = [:]
@@ -25,7 +29,23 @@ struct SoundCheck {
         return try hears(fault)
     }
 
-    mutating func hearsAny(of faults: [NumberFault]) throws(CommandFailure) -> Bool {
+    /// `limits` are those of the call's language.
+    mutating func hearsFault(in numbers: Set<SpokenNumber>, of limits: PiperLimits)
+        throws(CommandFailure) -> Bool
+    {
+        let doubtful = numbers.filter {
+            limits.isDoubtfulInEspeak($0.whole, withFraction: $0.hasFraction)
+        }
+        if try hearsAny(of: NumberFault.possible(in: Set(doubtful.map(\.rounded)))) { return true }
+        // A script can choose its voice whatever the call's language, and several go wrong from a million on.
+        let deadline = ContinuousClock.now + Self.timeForMillions
+        for fault in NumberFault.ofMillions(in: numbers) where .now < deadline {
+            if try hears(fault) { return true }
+        }
+        return false
+    }
+
+    private mutating func hearsAny(of faults: [NumberFault]) throws(CommandFailure) -> Bool {
         guard let text = faults.first?.texts.first else { return false }
         // espeak-ng says a text alike each time, and comparisons find nothing in a voice that varies.
         let repeated = try voice.recording(of: style.saying(text))

@@ -1,7 +1,7 @@
 /// A number in a prompt, and the numbers that a faulty voice would confuse it with.
 package struct SpokenNumber: Hashable {
     private static let thousand: UInt64 = 1000
-    private static let million = thousand * thousand
+    static let million = thousand * thousand
 
     package let text: String
     /// The part before any decimal mark.

@@ -18,20 +18,20 @@ package struct PiperLimits {
     /// Here espeak-ng's wrong numbers can sound like no similar number, so asking it does not find them.
     private static let withHiddenFaults = ["quc", "shn"]
 
-    /// By language, where espeak-ng 1.51 goes wrong below a million.
-    private static let firstWrongNumbersOfOlderEspeak: [String: UInt64] = ["si": 7]
-    /// Several voices go wrong from here on, and a script can choose one of them whatever the call's language.
-    private static let firstDoubtfulNumber: UInt64 = 1_000_000
+    /// By language, where espeak-ng 1.51 goes wrong earlier.
+    private static let firstWrongNumbersOfOlderEspeak: [String: UInt64] = [
+        "be": 1_000_000_000, "cs": 10_000_000, "ru": 1_000_000, "si": 7, "yue": 1_000_000,
+    ]
 
     package let alsoLimitEspeak: Bool
-    private let firstDoubtfulNumber: UInt64
+    private let firstWrongNumberOfOlderEspeak: UInt64?
     private let firstWrongNumber: UInt64?
     private let dropsDecimalMark: Bool
 
     package init(language: String) {
         let name = SpokenLanguage(language).name
         firstWrongNumber = Self.firstWrongNumbers[name]
-        firstDoubtfulNumber = Self.firstWrongNumbersOfOlderEspeak[name] ?? Self.firstDoubtfulNumber
+        firstWrongNumberOfOlderEspeak = Self.firstWrongNumbersOfOlderEspeak[name]
         alsoLimitEspeak = Self.withHiddenFaults.contains(name)
         dropsDecimalMark = Self.withoutDecimalMark.contains(name)
     }
@@ -42,10 +42,10 @@ package struct PiperLimits {
         return firstWrongNumber == 0 ? "numbers" : "numbers from \(firstWrongNumber) on"
     }
 
-    /// Whether some espeak-ng may say the number wrongly, although it has numbers in the language.
+    /// Whether some espeak-ng says the number wrongly, although it has numbers in the language.
     package func isDoubtfulInEspeak(_ whole: UInt64, withFraction: Bool) -> Bool {
-        whole >= firstDoubtfulNumber
-            || firstWrongNumber != 0 && !says(whole, withFraction: withFraction)
+        if let firstWrongNumberOfOlderEspeak, whole >= firstWrongNumberOfOlderEspeak { return true }
+        return firstWrongNumber != 0 && !says(whole, withFraction: withFraction)
     }
 
     package func says(_ whole: UInt64, withFraction: Bool) -> Bool {
