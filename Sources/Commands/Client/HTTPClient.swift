@@ -90,6 +90,8 @@ package enum HTTPClient {
     static var limits: MessageLimits {
         var limits = MessageLimits()
         limits.bodyBytes = maxReplyBytes
+        // A response to Asterisk has its recordings' words and its amounts in up to 22 KB of headers.
+        limits.headerBytes = 32 * 1024
         return limits
     }
 

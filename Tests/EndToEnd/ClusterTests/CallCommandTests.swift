@@ -182,6 +182,30 @@ extension ClusterTests {
             }
         }
 
+        @Test("a call at Asterisk gets through the longest headers that a node writes")
+        func longestHeaders() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let names = (0..<16).map { "v\($0)" }
+                let words = String(repeating: "{fraud_key}", count: 90)
+                let recording = "{ text: '\(words)', audio: 'https://bank.example/a' }"
+                try cluster.start(
+                    flows: """
+                        long: {
+                          kind: 'code', full_prompt: true, fraud_key: '*', language: 'ja-JP',
+                          prompt: '\(names.map { "{\($0)}" }.joined(separator: " "))',
+                          retry_prompt: \(recording), entry_prompt: \(recording),
+                          variables: { \(names.map { "\($0): 'characters'," }.joined()) },
+                        }
+                        """
+                )
+                let value = "$" + String(repeating: "1", count: 255)
+                let variables = names.map { #""\#($0)":"\#(value)""# }.joined(separator: ",")
+                try cluster.begin("va_1", flow: "long", #""variables":{\#(variables)},"#)
+                let keys = "\(Self.wrongCode),\(Self.code)"
+                #expect(try cluster.play("asterisk", ["--attempt", "va_1", "--keys", keys]).passed)
+            }
+        }
+
         @Test("flows of any name pass, with their own keys, lengths and variables")
         func customFlows() throws {
             try withCluster(nodes: 1, starts: false) { cluster in
