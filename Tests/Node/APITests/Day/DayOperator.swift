@@ -51,6 +51,10 @@ final class DayOperator {
         day.findings.allow(["reload_needed"]) { [unowned self] _ in
             hasRetired(.legacy) && day.world.lacksNode
         }
+        // A leader cannot tell a flow that is retired and unlisted at once from one that was taken back.
+        day.findings.allow(["webhook_dead_letters"]) { [unowned self] _ in
+            hasRetired(.legacy) && !files.sends(.legacy, to: .bank)
+        }
         day.findings.allow(["webhook_paused"]) { [unowned self] _ in pausedTeam != nil }
         work(through: Array(day.some(of: Chore.allCases).prefix(3)))
     }
