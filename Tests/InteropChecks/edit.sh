@@ -27,6 +27,7 @@ same "$(nodes_with 'http: "10.0.1.2:8443",$')" node-2
 echo "== A typo reaches no node, and the next run continues the edit"
 refused 's/lock_seconds: 900/lock_secnods: 901/' 'run this command again'
 same "$(nodes_with 901,)" ""
+grep 'our prod/node-1/verdict.json5:.*lock_secnods' output
 edit s/secnods/seconds/ >/dev/null
 same "$(nodes_with 'lock_seconds: 901')" "$voters"
 
@@ -36,7 +37,14 @@ edit 's|^// The node 1 of|// Node 1 of|' | grep 'Nothing was changed'
 
 echo "== A failed editor leaves no unfinished edit behind"
 refused 'no such command' 'nothing was changed'
+refused "s/proof: true/proof: false/; \$q1" 'nothing was changed'
 same "$(find 'our prod' -name '.*')" ""
+
+echo "== Edited secrets are checked also where the configuration names them by an absolute path"
+for node in 'our prod'/node-*; do sed -i "s|\"secrets.json5\"|\"$work/$node/secrets.json5\"|" "$node/verdict.json5"; done
+refused s/ingest:/ingset:/ 'our prod/node-1/secrets.json5:.*ingset'
+rm -r 'our prod/.unfinished-edit'
+sed -i "s|\"$work/.*/secrets.json5\"|\"secrets.json5\"|" 'our prod'/node-*/verdict.json5
 
 echo "== Windows' line endings"
 edit 's/lock_seconds: 901/lock_seconds: 902/; s/$/\r/' >/dev/null
@@ -122,6 +130,6 @@ on_small_disk='mount -t tmpfs -o size=1 tmpfs small && cp 3.json5 small && ! "$@
 edit "s|// Keep the rest|// $(printf '%070000d' 0)\n&|" "${private[@]}" sh -c "$on_small_disk" sh >output
 cp 3.json5 small
 same "$(contents)" "$contents_before"
-grep 'no node has changed' output
+grep 'No node has changed' output
 edit '' >/dev/null
 same "$(nodes_with '// 0000')" "$voters"
