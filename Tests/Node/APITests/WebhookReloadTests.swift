@@ -306,6 +306,10 @@ struct WebhookReloadTests {
                 }
                 cluster.replicas.run(for: .seconds(5))
             }
+            if endsFirst {
+                try cluster.operate("/v1/webhooks/crm/replay", body: #"{"from":0}"#)
+                #expect(cluster.posted() == ["own", "last"])
+            }
             let kept = #""retries":0,"dead_letters":\#(endsFirst ? 0 : 1)"#
             #expect(try cluster.webhooks().contains(kept))
         }

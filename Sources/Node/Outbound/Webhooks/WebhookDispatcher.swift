@@ -181,7 +181,7 @@ package struct WebhookDispatcher {
 
     /// Call it before each turn of the replica, and a few times a second at least.
     ///
-    /// `definedFlows` are all flows of this node's settings, and `addedFlows` this webhook's part of `AddedFlows`.
+    /// `definedFlows` are all flows of this node's settings, and `listedFlows` this webhook's part of `ListedFlows`.
     /// If the receiver `isUnreachable` and another voter is about to take over, the items keep their tries for that one.
     ///
     /// - Returns: the requests to send; each needs one `finish`.
@@ -190,7 +190,7 @@ package struct WebhookDispatcher {
         at now: Instant,
         wall: WallTime,
         definedFlows: Set<String> = [],
-        addedFlows: Set<String> = [],
+        listedFlows: [String: EntryIndex] = [:],
         isUnreachable: Bool = false
     )
         -> [Delivery]
@@ -216,7 +216,7 @@ package struct WebhookDispatcher {
                         name,
                         filter,
                         definedFlows: definedFlows,
-                        addedFlows: addedFlows,
+                        listedFlows: listedFlows,
                         replica,
                         at: now
                     )

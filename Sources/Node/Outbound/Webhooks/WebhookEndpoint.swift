@@ -88,7 +88,7 @@ package final class WebhookEndpoint {
     func dispatch(
         _ replica: inout ReplicaNode,
         definedFlows: Set<String>,
-        _ addedFlows: AddedFlows,
+        _ listedFlows: ListedFlows,
         at now: Instant,
         wall: WallTime
     ) {
@@ -125,7 +125,7 @@ package final class WebhookEndpoint {
             at: now,
             wall: wall,
             definedFlows: definedFlows,
-            addedFlows: addedFlows[dispatcher.name],
+            listedFlows: listedFlows[dispatcher.name],
             isUnreachable: client.reachability.isUnreachable
         )
         if !queue.isEmpty { feedOrigin = replica.machine.feed.originText(cluster: cluster) }

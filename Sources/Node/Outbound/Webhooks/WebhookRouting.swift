@@ -19,7 +19,7 @@ struct WebhookRouting: Equatable {
 
     private let filter: WebhookFilter
     private let definedFlows: Set<String>
-    private let addedFlows: Set<String>
+    private let listedFlows: ListedFlows.Boundaries
     /// What each member that is not silent has announced for this webhook.
     private let announcedFlows: [FlowFilter]
     private let silentMember: NodeID?
@@ -29,13 +29,13 @@ struct WebhookRouting: Equatable {
         _ name: String,
         _ filter: WebhookFilter,
         definedFlows: Set<String>,
-        addedFlows: Set<String>,
+        listedFlows: ListedFlows.Boundaries,
         _ replica: borrowing ReplicaNode,
         at now: Instant
     ) {
         self.filter = filter
         self.definedFlows = definedFlows
-        self.addedFlows = addedFlows
+        self.listedFlows = listedFlows
         // A webhook without a limit lists every flow.
         let peers = filter.flows.isLimited ? replica.peerStates : []
         let announcements = peers.filter { !$0.isSilentAboutWebhooks(at: now) }.flatMap(\.webhooks)
@@ -48,7 +48,7 @@ struct WebhookRouting: Equatable {
         if filter.flows.allows(item.flow) || definedFlows.contains(item.flow) { return .passOver }
         if announcedFlows.contains(where: { $0.allows(item.flow) }) { return .awaitReload }
         if let silentMember { return .awaitAnnouncement(from: silentMember) }
-        return addedFlows.contains(item.flow) && filter.allowsState(of: item)
-            ? .deadLetter : .passOver
+        guard let boundary = listedFlows[item.flow] else { return .passOver }
+        return item.index > boundary && filter.allowsState(of: item) ? .deadLetter : .passOver
     }
 }

@@ -12,7 +12,7 @@ package final class WebhookSender {
     private let host: SenderHost
     private var nextContext: UInt64
     private var definedFlows: Set<String> = []
-    private var addedFlows = AddedFlows()
+    private var listedFlows = ListedFlows()
     private var services: ServiceGroup
     /// The number of items that the dispatchers have seen.
     private var dispatchedCount: UInt64 = 0
@@ -72,14 +72,20 @@ package final class WebhookSender {
     package func dispatch(_ replica: inout ReplicaNode, at now: Instant, wall: WallTime) {
         dispatchedCount = replica.machine.itemCount
         for endpoint in endpoints {
-            endpoint.dispatch(&replica, definedFlows: definedFlows, addedFlows, at: now, wall: wall)
+            endpoint.dispatch(
+                &replica,
+                definedFlows: definedFlows,
+                listedFlows,
+                at: now,
+                wall: wall
+            )
         }
     }
 
     /// Tells the other members which flows this node lists, and notes theirs; call it a few times a second.
     package func exchangeAnnouncements(_ replica: inout ReplicaNode, at now: Instant) {
         replica.share(webhooks: announcements)
-        addedFlows.observe(replica.peerStates, definedFlows: definedFlows, at: now)
+        listedFlows.observe(replica, definedFlows: definedFlows, at: now)
     }
 
     /// Call it a few times a second, in any role.

@@ -6,6 +6,7 @@ final class Backend {
     struct Item: Decodable {
         let attempt, flow: String
         let state, type, decided_at: String?
+        let sequence: Int
     }
 
     private struct Page: Decodable {

@@ -51,6 +51,7 @@ final class Day {
         let alerts = try backend.read(stream: "alerts")
         for person in traffic.people { person.judge(outcomes: outcomes, alerts: alerts) }
         webhooks.judge(outcomes)
+        try webhooks.judgeDeadLetters(outcomes)
         if idles { try agenda.run(for: FindingOracle.memorySeconds + DayFlow.expirySeconds) }
         // Consecutive seeds play every incident in every setting.
         let (turn, incident) = seed.quotientAndRemainder(

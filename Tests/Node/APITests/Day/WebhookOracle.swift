@@ -84,6 +84,21 @@ final class WebhookOracle {
         }
     }
 
+    /// Only the bank lists the flow that may be retired, and no other outcome may become a dead letter.
+    func judgeDeadLetters(_ outcomes: [String: [Backend.Item]]) throws {
+        struct Status: Decodable {
+            struct Webhook: Decodable { let name: String, dead_letter_sequences: [Int] }
+            let webhooks: [Webhook]
+        }
+        let retired = outcomes.values.joined().filter { $0.flow == DayFlow.legacy.rawValue }
+        let status: Status = try day.cluster.decode(day.cluster.get("/v1/webhooks", at: 1))
+        for webhook in status.webhooks {
+            let allowed = webhook.name == Team.bank.rawValue ? retired.map(\.sequence) : []
+            let isExpected = webhook.dead_letter_sequences.allSatisfy(allowed.contains)
+            day.expect(isExpected, .webhookDelivers, "\(webhook)")
+        }
+    }
+
     /// When one leader has had the time for a delivery, in periods that follow each other without a gap.
     private func deadline(in periods: [Period], from decidedAt: Double) -> Double {
         var since: [Int: (start: Double, end: Double)] = [:]
