@@ -34,10 +34,19 @@ package enum Diagnosis {
         }
     }
 
-    /// The nodes of a new cluster run, but TLS keeps them apart.
+    /// TLS keeps empty nodes apart; one that does not respond may have the data of an earlier cluster.
     private static func tlsRefusal(in cluster: ClusterFacts) -> Finding? {
         guard cluster.isUnfounded, let cause = cluster.tlsCause(where: { _, _ in true }) else {
             return nil
+        }
+        guard cluster.nodes.allSatisfy(\.isReachable) else {
+            return Finding(
+                .notFounded,
+                .critical,
+                "the nodes that respond have empty data directories, and TLS fails\(cause)",
+                remedy:
+                    "\(tlsRemedy); if this cluster has run before, also mount its disks or restore a backup"
+            )
         }
         let text = "no cluster can be founded, because TLS fails between the nodes\(cause)"
         return Finding(.notFounded, .critical, text, remedy: tlsRemedy)

@@ -48,6 +48,8 @@ struct DiagnosisTests {
         let lines = Diagnosis.findings(of: cluster).map(\.line)
         #expect(codes(cluster).first == "critical not_founded")
         #expect(lines.allSatisfy { $0.contains("TLS: bad certificate") && !$0.contains("start") })
+        // Only the command knows that the other nodes are empty too.
+        #expect(lines.joined().contains("mount its disks") == (observer != nil))
     }
 
     @Test("refused opens are summed over the nodes, and end with a success anywhere or with time")

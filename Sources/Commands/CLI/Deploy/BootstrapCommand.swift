@@ -69,16 +69,12 @@ private struct BootstrapRun {
                 guard let refusal = try ask(node) else { return [] }
                 refusals.append(describe(node, refusal))
             }
-            return refusals
+            let causes = file.nodes.flatMap(tlsRefusals)
+            return causes.isEmpty ? refusals : causes
         }
         guard !obstacles.isEmpty else { return }
         let result = "no node has founded the cluster; see verdict status"
-        let refusals = file.nodes.flatMap(tlsRefusals)
-        throw failure(
-            isAnyResponding ? .no : .unreachable,
-            result,
-            refusals.isEmpty ? obstacles : refusals
-        )
+        throw failure(isAnyResponding ? .no : .unreachable, result, obstacles)
     }
 
     /// To a node's own 503, a peer that fails in TLS looks like a stopped one.
