@@ -14,8 +14,12 @@ enum NumberFault {
     /// Those of the numbers from a million on; the commonest, which says millions as thousands, comes first.
     static func ofMillions(in numbers: Set<SpokenNumber>) -> [NumberFault] {
         let millions = Set(numbers.filter { $0.whole >= SpokenNumber.million }.map(\.rounded))
-        return millions.map(\.whole).sorted(by: >).map { .confused("\($0)", with: "\($0 / 1000)") }
-            + possible(in: millions)
+        let thousands = millions.map(\.whole).sorted(by: >).map { number in
+            // The gender of "two" can be all that differs, and "three" takes the same plural.
+            let sample = "\(number)".wholeMatch(of: /2(000)+/) == nil ? number : number / 2 * 3
+            return NumberFault.confused("\(sample)", with: "\(sample / 1000)")
+        }
+        return thousands + possible(in: millions)
     }
 
     var texts: [String] {

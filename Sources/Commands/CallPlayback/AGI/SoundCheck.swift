@@ -7,7 +7,7 @@ import Providers
 ///
 /// Each sound costs a run, so it tries only the faults that espeak-ng is known to have.
 struct SoundCheck {
-    /// A comparison that starts within this time ends within twice as much, unless the voice is slow.
+    /// No comparison of millions starts after this time, so that the caller waits less than a second for them.
     private static let timeForMillions = Duration.milliseconds(500)
 
     private let voice: SpeechCommand
