@@ -51,6 +51,7 @@ final class Person {
     private var readings = 0
     private var rightEntries = 0
     private var hasReported = false
+    private var wasLetIn = false
 
     init(_ day: Day, number: Int, _ flow: DayFlow, _ habit: Habit, isDialled: Bool) {
         self.day = day
@@ -223,10 +224,12 @@ final class Person {
         guard let entry = entries.first else { return }
         day.agenda.after(day.seconds(3...10)) { [unowned self] in
             let body = #"{"event":"digits","digits":"\#(entry)","channel":"web"}"#
+            if entry == code { noteLateCode() }
             try day.backend.report(attempt, body, key: "page-\(entries.count)") {
                 [unowned self] response in
                 lastActedAt = day.agenda.now
                 let hasPassed = response.text.contains(#""call_verified":true"#)
+                wasLetIn = wasLetIn || hasPassed
                 day.expect(
                     habit.isVictim || hasPassed == (entry == code) || !hasPassed && hasMetOutage,
                     .pageLetsIn,
@@ -234,6 +237,14 @@ final class Person {
                 )
                 type(Array(entries.dropFirst()))
             }
+        }
+    }
+
+    /// An outage may hold the right code back until after the deadline, which makes a true dispute.
+    private func noteLateCode() {
+        let secondsLeft = max(0, arrivedAt + DayFlow.expirySeconds - day.agenda.now)
+        day.agenda.after(secondsLeft) { [unowned self] in
+            if !wasLetIn, hasMetOutage { day.findings.allowForAnHour("outcomes_disputed") }
         }
     }
 
