@@ -23,12 +23,16 @@ struct OldRelease {
     }
 
     let level: Int
+    /// Also the start of its files' names.
+    private let clusterName: String
 
-    private var clusterName: String { "level-\(level)" }
+    init(level: Int) { self.init(level: level, name: "level-\(level)") }
+
+    init(level: Int, name: String) { (self.level, clusterName) = (level, name) }
 
     func path(_ name: String) -> String {
         URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().path
-            + "/Fixtures/level-\(level)-\(name)"
+            + "/Fixtures/\(clusterName)-\(name)"
     }
 
     func fixture(_ name: String) throws -> Data {
@@ -108,10 +112,12 @@ struct OldRelease {
     func expectRecordedResponses(
         _ cluster: LocalCluster,
         containing part: String = "/",
+        onlyReads: Bool = false,
         at node: Int = 1
     ) throws {
         let all = try JSONDecoder().decode([Recorded].self, from: fixture("responses.json"))
-        for recorded in all where recorded.target.contains(part) {
+        for recorded in all where recorded.target.contains(part) && (recorded.isRead || !onlyReads)
+        {
             let response = try send(recorded, to: cluster, at: node)
             let text = recorded.comparable(response.text)
             let expected = recorded.comparable(recorded.response)
@@ -200,6 +206,23 @@ extension OldRelease {
         try eventually("the upgrade is finished") {
             try cluster.command("upgrade", "finish", "--cluster", cluster.clusterFile).status == 0
         }
+    }
+
+    /// The feed must begin with the recorded items, byte for byte; they include each leaf.
+    func expectRecordedFeed(_ cluster: LocalCluster, at node: Int = 1) throws {
+        func items(_ page: String) -> Substring { page.drop { $0 != "[" }.prefix { $0 != "]" } }
+        let recorded = items(String(decoding: try fixture("feed.json"), as: UTF8.self))
+        let served = items(try cluster.get("/v1/feed?limit=1000", at: node).text)
+        #expect(recorded.contains("leaf") && served.hasPrefix(recorded), "\(served)")
+    }
+
+    /// Checks that a new evidence file verifies with the cluster's keys, and returns the report.
+    func verifiedEvidence(of attempt: String, _ cluster: LocalCluster) throws -> String {
+        let keys = try save(["keys"], of: cluster)
+        let file = try save(["export", attempt], of: cluster)
+        let result = try cluster.command("evidence", "verify", file, "--keys", keys)
+        #expect(result.status == 0, "\(result.errors)")
+        return result.output
     }
 
     /// Checks at the old level, after the upgrade is finished, and after a restart.
