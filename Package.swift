@@ -369,7 +369,12 @@ let testTargets: [Target] = [
     tests(of: "Digest", in: .base, ["Digest"]),
     tests(of: "HTTP", in: .base, ["HTTP"]),
     tests(of: "Audio", in: .base, ["Audio"]),
-    tests(of: "Verification", in: .domain, ["Verification", "Digest", "TestSupport"]),
+    tests(
+        of: "Verification",
+        in: .domain,
+        ["Verification", "Digest", "TestSupport"],
+        resources: [.copy("Fixtures")]
+    ),
     tests(
         of: "Providers",
         in: .domain,
