@@ -2,8 +2,9 @@ import Verification
 
 /// Reads the limits on wrong codes, and requires the settings without which a guesser evades them.
 struct GuessLimitReader {
-    /// NIST SP 800-63B allows 100 wrong codes in a row. A PIN gets fewer, because it stays the same.
+    /// NIST SP 800-63B allows 100 wrong codes in a row.
     private static let guessesAtCode: UInt32 = 100
+    /// A PIN gets fewer, because it stays the same.
     private static let guessesAtPIN: UInt32 = 20
     private static let suggestedFailures: UInt32 = 5
 
