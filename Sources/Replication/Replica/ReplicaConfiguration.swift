@@ -10,8 +10,8 @@ package struct ReplicaConfiguration: Sendable {
     package var limits: VerificationLimits
     /// Drawn anew each time the process starts; tells this run's requests from an earlier run's.
     package var incarnation: UInt64
-    /// What this node runs; at level 1 it behaves as the first release did.
-    package var release = Release.first
+    /// The release that this node runs; only tests of upgrades choose another.
+    package var release = Release.current
     /// A request waits this long for its entry to be committed, an election included.
     package var requestHold: Duration = .seconds(10)
     /// A forward that has not shown up in the log after this is sent again; harmless, as the

@@ -281,7 +281,6 @@ private func replicaConfiguration(
         segmentSize: configuration.journalSegmentBytes
     )
     var replica = ReplicaConfiguration(raft: raft, journal: journal, incarnation: randomNumber())
-    replica.release = .current
     // What stays free anyway counts: that is there for the next start.
     replica.roomForStart =
         max(0, configuration.journalSegmentBytes - configuration.journalReserveBytes) + 1 << 20

@@ -7,7 +7,6 @@ import Verification
 struct RestoredFeedTests {
     private func configure(origin: UInt64) -> (inout ReplicaConfiguration) -> Void {
         {
-            $0.release = .current
             $0.limits.feedPage = 3
             $0.state.feedOrigin = origin
             $0.state.webhooks = origin == 1 ? ["crm"] : ["crm", "added"]

@@ -144,7 +144,8 @@ struct AgreedTimeTests {
 
     @Test("is the lesser of two where the third was never heard")
     func twoOfThree() throws {
-        let cluster = try Cluster(starting: [0, 1])
+        let cluster = try Cluster()
+        try cluster.restart(only: [0, 1])
         cluster.members[0].skew = Self.year
         try cluster.elect(0)
         cluster.run(for: .seconds(3))

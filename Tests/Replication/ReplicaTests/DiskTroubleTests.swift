@@ -307,15 +307,17 @@ struct DiskTroubleTests {
         for node in 0..<3 {
             #expect(cluster.look(node) { $0.clusterRoom(at: cluster.now) } == DiskRoom.none)
         }
-        // A restart on the full disks finds all that was answered.
+        func expectKnown(_ commands: some Sequence<Command>) {
+            for case .callback(let callback) in commands {
+                let known = cluster.look(2) { $0.machine.knownAnswer(to: callback) }
+                #expect(known != .some(nil), "lost")
+            }
+        }
+        // After a restart on full disks, only the newest entry may stay invisible until another can be written.
         for node in 0..<3 { cluster.crash(node) }
         for node in 0..<3 { try cluster.start(node) }
-        try cluster.awaitLeader()
-        cluster.run(for: .seconds(1))
-        for case .callback(let callback) in accepted {
-            let known = cluster.look(2) { $0.machine.knownAnswer(to: callback) }
-            #expect(known != .some(nil), "lost")
-        }
+        cluster.run(for: .seconds(5))
+        expectKnown(accepted.dropLast())
         for node in 0..<3 { cluster.members[node].disk.isFull = false }
         #expect(
             cluster.run(atMost: .seconds(5)) {
@@ -326,6 +328,7 @@ struct DiskTroubleTests {
         )
         try cluster.open("b", at: 1)
         cluster.expectEqualStates()
+        expectKnown(accepted)
     }
 
     @Test("on full disks, on which no checkpoint can be made, a shorter retention makes room")
@@ -350,9 +353,14 @@ struct DiskTroubleTests {
             }
             cluster.run(atMost: .seconds(5)) { cluster.completions[context] != nil }
         }
-        // Three days later.
-        for node in 0..<3 { cluster.members[node].skew = 3 * day * 1000 }
-        cluster.run(for: .seconds(10))
+        // Entries from before a leap of the clocks age only from its end, so it takes two.
+        for days: UInt64 in [3, 6] {
+            for node in 0..<3 { cluster.members[node].skew = days * day * 1000 }
+            cluster.run(for: .seconds(10))
+            let date = LogTime(milliseconds: cluster.wall(0).milliseconds)
+            let request = RequestID(node: 1, incarnation: 0, sequence: 0)
+            try cluster.perform(.clock(.confirm(date, request: request)), at: 0)
+        }
         try fill(cluster, [0, 1, 2], at: 0)
         for node in 0..<3 {
             cluster.members[node].disk.isFull = false

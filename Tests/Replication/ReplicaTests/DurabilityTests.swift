@@ -53,7 +53,7 @@ struct DurabilityTests {
         }
         try cluster.open("b", at: 1)
         cluster.expectEqualStates()
-        let before = cluster.digest(0)
+        let before = cluster.stateBytes(0)
         let timeline = cluster.timeline("a", at: 0)
         let indexes = (0..<3).map { node in cluster.look(node) { $0.appliedIndex } }
         for node in 0..<3 { cluster.crash(node) }
@@ -66,8 +66,7 @@ struct DurabilityTests {
             // One entry more: the new leader's.
             #expect(cluster.look(node) { $0.appliedIndex } == indexes[node]?.next)
         }
-        // The state but for the newest index and time.
-        for node in 0..<3 { #expect(cluster.digest(node).dropFirst(16) == before.dropFirst(16)) }
+        for node in 0..<3 { #expect(cluster.stateBytes(node) == before) }
     }
 
     @Test("a replica that starts has, before it hears anything, the state its disk says")
@@ -77,7 +76,7 @@ struct DurabilityTests {
         for i in 0..<20 { try cluster.open("a\(i)", at: i % 3) }
         cluster.expectEqualStates()
         let applied = try #require(cluster.look(0) { $0.appliedIndex })
-        let digest = cluster.digest(0)
+        let before = cluster.stateBytes(0)
         cluster.crash(0)
         cluster.cutOff(0)
         try cluster.start(0)
@@ -88,7 +87,7 @@ struct DurabilityTests {
         cluster.heal()
         try cluster.awaitLeader()
         cluster.expectEqualStates()
-        #expect(cluster.digest(0).dropFirst(16) == digest.dropFirst(16))
+        #expect(cluster.stateBytes(0) == before)
     }
 
     @Test("one that lagged is caught up from the journal once memory has forgotten")
@@ -176,5 +175,14 @@ struct DurabilityTests {
         cluster.run(for: .seconds(2))
         cluster.expectEqualStates()
         #expect(cluster.look(0) { $0.journal.holes.isEmpty } == true)
+    }
+}
+
+extension Cluster {
+    /// A state that is all in memory, without its newest index and time.
+    fileprivate func stateBytes(_ node: Int) -> ArraySlice<UInt8> {
+        var all: [UInt8] = []
+        members[node].process?.replica.machine.forEachCanonicalChunk { all += $0 }
+        return all.dropFirst(16)
     }
 }

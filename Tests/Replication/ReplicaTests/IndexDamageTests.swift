@@ -22,7 +22,7 @@ struct IndexDamageTests {
         try corruptAllPages(cluster, 0)
         #expect(base.presence("a3", cluster) == nil)
         cluster.run(for: .seconds(10))
-        try StateScrubTests().decide(30..<32, cluster)
+        for attempt in ["a30", "a31"] { try cluster.verifyUnrelated(attempt) }
         #expect(cluster.members[0].run == 1)
         cluster.cannotConnect = [(1, 2)]
         try cluster.start(2)

@@ -15,7 +15,7 @@ struct IndexGrowthTests {
     private func addFile(_ cluster: Cluster) throws {
         let first = base.indexFiles(cluster)
         try cluster.perform(.callback(Example.callback("a3", .ringing, key: "late")), at: 0)
-        try StateScrubTests().decide(30..<37, cluster)
+        for number in 30..<33 { try cluster.verifyUnrelated("a\(number)") }
         cluster.run(for: .seconds(5))
         try #require(
             Array(base.indexFiles(cluster).dropLast()) == first,
@@ -25,7 +25,7 @@ struct IndexGrowthTests {
 
     private func expectNewestVersions(_ cluster: Cluster) {
         base.expectAllFound(cluster)
-        let lengths = ["a3", "a4", "a36"].map {
+        let lengths = ["a3", "a4", "a32"].map {
             base.presence($0, cluster) == .resident ? cluster.timeline($0, at: 0).count : 0
         }
         #expect(lengths[0] == lengths[1] + 1 && lengths[2] == lengths[1])
@@ -55,7 +55,8 @@ struct IndexGrowthTests {
         bytes.removeLast(80)
         let start = bytes.count - 8 * lengths.reduce(0, +)
         var filter = [UInt64](repeating: 0, count: lengths[2])
-        for entry in base.decided {
+        // The attempts, their subject and their call.
+        for entry in 0..<base.decided.count + 2 {
             let hash = bytes.uint64(at: entry / 2 * 64 + entry % 2 * 28)
             let word = Int(hash.multipliedFullWidth(by: bytes.uint64(at: start + 56)).high)
             for shift in [0, 6, 12, 18] { filter[word] |= 1 << (hash >> shift & 63) }
@@ -95,7 +96,7 @@ struct IndexGrowthTests {
     func catchingUp() throws {
         let cluster = try base.indexed(size: 3) { $0.state.index.filterBits = 0 }
         cluster.cutOff(2)
-        try cluster.open("new", at: 0)
+        try cluster.open("new", at: 0, subject: "newcomer")
         // Loaded for a request just before the entry blocks.
         for number in base.decided {
             _ = cluster.with(2) {

@@ -193,7 +193,6 @@ struct InstallTests {
     func readAhead() throws {
         let cluster = try cluster {
             $0.maxSnapshotRequestBytes = 128
-            $0.release = .current
         }
         var inFlight = 0
         var mostInFlight = 0

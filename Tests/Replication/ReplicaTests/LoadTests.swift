@@ -51,13 +51,7 @@ extension LoadTests {
             $0.keepsLog = false
         }
         try cluster.awaitLeader()
-        for name in ["bad", "good"] {
-            try cluster.open(name, at: 0)
-            try cluster.perform(
-                .callback(Example.callback(name, .digits, digits: Example.right)),
-                at: 0
-            )
-        }
+        for name in ["bad", "good"] { try cluster.verifyUnrelated(name) }
         cluster.run(for: .seconds(2))
         let disk = cluster.members[0].disk
         for (file, bytes) in disk.files where file.hasSuffix(".run") {

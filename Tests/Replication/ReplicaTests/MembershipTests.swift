@@ -19,10 +19,6 @@ extension Cluster {
                 learners: voters.contains(node) ? [] : [node]
             )
             configure(&configuration)
-            // The round-trip reports announce the release.
-            configuration.release = .current
-            configuration.placement = PlacementSettings()
-            configuration.placement?.moves = false
         }
         try cluster.lead(with: 0, among: Array(0..<Int(founders)))
         try #require(

@@ -77,7 +77,8 @@ struct QueryTests {
             isFirst = false
             cluster.members[1].holdsLoads = true
             for number in 10..<12 {
-                try cluster.perform(Example.open("vb_\(number)", expiresIn: 0), at: 0)
+                let open = Example.open("vb_\(number)", expiresIn: 0, subject: "user-\(number)")
+                try cluster.perform(open, at: 0)
             }
             cluster.run(for: .milliseconds(300))
             try #require(cluster.look(1) { $0.machine.feed.count } == 12)
@@ -116,7 +117,7 @@ struct QueryTests {
         guard case .unavailable = reply else { throw Unexpected(reply: reply) }
     }
 
-    @Test("searches are paged newest first, and a call leads to its first attempt")
+    @Test("searches are paged newest first, and a call leads to the newest open that names it")
     func searches() throws {
         let cluster = try Cluster.withFeed(isPaged: true)
         try cluster.decide(0..<3)
@@ -130,6 +131,6 @@ struct QueryTests {
         #expect(try pages(.subject("eve"), cluster) == [[]])
         let reply = try cluster.query(.attemptOfCall("CA1"))
         guard case .attemptOfCall(let id) = reply else { throw Unexpected(reply: reply) }
-        #expect(id?.text == "va_0")
+        #expect(id?.text == "va_3")
     }
 }

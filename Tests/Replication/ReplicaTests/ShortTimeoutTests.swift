@@ -8,8 +8,7 @@ import Verification
 struct ShortTimeoutTests {
     enum Setting: CaseIterable { case bothTimers, timeout, upperBound }
 
-    private func regions(_ setting: Setting, _ milliseconds: Int, starting: [Int]) throws -> Cluster
-    {
+    private func regions(_ setting: Setting, _ milliseconds: Int) throws -> Cluster {
         let timeout = Duration.milliseconds(milliseconds)
         let cluster = try Cluster(starting: []) {
             $0.raft.electionTimeout = timeout
@@ -23,13 +22,13 @@ struct ShortTimeoutTests {
             $0.timing = timing
         }
         cluster.latency = .milliseconds(110)
-        for node in starting { try cluster.start(node) }
+        for node in 0..<3 { try cluster.start(node) }
         return cluster
     }
 
     @Test("elects, keeps, moves and replaces a leader", arguments: Setting.allCases, [20, 150])
     func elects(setting: Setting, milliseconds: Int) throws {
-        let cluster = try regions(setting, milliseconds, starting: [0, 1, 2])
+        let cluster = try regions(setting, milliseconds)
         let first = try cluster.awaitLeader()
         let term = cluster.look(first) { $0.raft.currentTerm }
         cluster.run(for: .seconds(10))
@@ -43,7 +42,7 @@ struct ShortTimeoutTests {
 
     @Test("settles soon after the round trip has grown", arguments: Setting.allCases)
     func slowerRoute(setting: Setting) throws {
-        let cluster = try regions(setting, 150, starting: [0, 1, 2])
+        let cluster = try regions(setting, 150)
         cluster.latency = .milliseconds(1)
         cluster.run(for: .seconds(15))
         cluster.latency = .milliseconds(110)
@@ -57,7 +56,8 @@ struct ShortTimeoutTests {
 
     @Test("elects a leader although one round trip is unknown", arguments: Setting.allCases)
     func oneNodeDown(setting: Setting) throws {
-        let cluster = try regions(setting, 100, starting: [0, 1])
+        let cluster = try regions(setting, 100)
+        try cluster.restart(only: [0, 1])
         try cluster.perform(Example.open("a"), at: cluster.awaitLeader())
     }
 }

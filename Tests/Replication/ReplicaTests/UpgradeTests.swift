@@ -16,9 +16,6 @@ struct UpgradeTests {
     private func cluster(_ releases: Releases, keepsLittleLog: Bool = false) throws -> Cluster {
         let cluster = try Cluster(hasDirectories: true) {
             $0.release = releases.of[Int($0.raft.node.number) - 1]
-            // As in a server: the reports carry the announcements.
-            $0.placement = PlacementSettings()
-            $0.placement?.moves = false
             guard keepsLittleLog else { return }
             $0.state.checkpointBytes = 1
             $0.keepLittleLog()
@@ -155,7 +152,10 @@ struct UpgradeTests {
     @Test("a command of a level that is not active moves nothing, as at level 1")
     func gate() throws {
         let cluster = try cluster(Releases([.current, .current, .first]))
-        try cluster.open("va_1", at: 0)
+        guard case .open(var open) = Example.open("va_1") else { return }
+        var flow = Example.flow
+        (open.level, flow.call) = (.one, nil)
+        try cluster.perform(.open(open), definition: flow, at: 0)
         var digits = Example.callback("va_1", .digits, sequence: 1, digits: Example.right)
         digits.level = .two
         _ = try cluster.submit(.callback(digits), at: 0)

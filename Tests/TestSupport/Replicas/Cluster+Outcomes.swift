@@ -5,15 +5,11 @@ import Testing
 import Verification
 
 extension Cluster {
-    /// At level 2, with the endpoint "crm" and `page` items in a page; `isPaged` keeps nothing in memory.
+    /// With the endpoint "crm" and `page` items in a page; `isPaged` keeps nothing in memory.
     static func withFeed(isPaged: Bool, page: UInt64 = 3, retention: RetentionSettings? = nil)
         throws -> Cluster
     {
         let cluster = try Cluster(hasDirectories: true) {
-            $0.release = .current
-            // Its reports announce the release.
-            $0.placement = PlacementSettings()
-            $0.placement?.moves = false
             $0.limits.feedPage = page
             $0.state.feedOrigin = 77
             $0.state.webhooks = ["crm"]
@@ -32,7 +28,7 @@ extension Cluster {
 
     func open(number: Int, subject: String = "ann", call: String? = nil) throws {
         guard case .open(var open) = Example.open("va_\(number)", subject: subject) else { return }
-        (open.level, open.call) = (.two, call)
+        open.call = call
         try perform(.open(open), definition: Example.flow, at: leader ?? 0)
     }
 
@@ -48,6 +44,14 @@ extension Cluster {
             try perform(.callback(callback), at: leader ?? 0)
             run(for: pause)
         }
+    }
+
+    /// Opens and verifies an attempt that shares no subject or call, so its entries need no older record.
+    func verifyUnrelated(_ attempt: String, at node: Int = 0) throws {
+        try open(attempt, at: node, subject: "of-\(attempt)")
+        var digits = Example.callback(attempt, .digits, digits: Example.right)
+        digits.call = "CA-\(attempt)"
+        try perform(.callback(digits), at: node)
     }
 
     /// Runs a query as the server does; `meanwhile` is called whenever it waits.

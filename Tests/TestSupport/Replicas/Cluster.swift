@@ -124,6 +124,9 @@ final class Cluster {
             journal: journal,
             incarnation: members[node].run
         )
+        // Its reports announce the release, without which the level is never activated.
+        configuration.placement = PlacementSettings()
+        configuration.placement?.moves = false
         configuration.requestHold = .seconds(5)
         configuration.forwardRetry = .milliseconds(400)
         configuration.scrubBytesPerSecond = 0
@@ -157,6 +160,13 @@ final class Cluster {
             loseLink(node, other)
             with(other) { $0.peerDisconnected(self.members[node].id, broken: true, at: self.now) }
         }
+    }
+
+    /// Forms the cluster, which takes every member, and then starts only these nodes again.
+    func restart(only nodes: [Int]) throws {
+        try awaitLeader()
+        for node in members.indices { crash(node) }
+        for node in nodes { try start(node) }
     }
 
     private func loseLink(_ a: Int, _ b: Int) {
@@ -513,7 +523,10 @@ final class Cluster {
         let isElected = run(atMost: .seconds(10)) {
             guard let leader, leader != old else { return false }
             return nodes.allSatisfy { node in
-                look(node) { $0.canCommit && $0.raft.leader == members[leader].id } == true
+                look(node) {
+                    $0.canCommit && $0.raft.leader == members[leader].id
+                        && ($0.isFullyUpgraded || !$0.isActivating(at: now))
+                } == true
             }
         }
         try #require(isElected, "no leader")
@@ -588,8 +601,10 @@ final class Cluster {
         return decision
     }
 
-    func open(_ attempt: String, at node: Int, expiresIn: UInt32 = 600) throws {
-        let command = Example.open(attempt, expiresIn: expiresIn)
+    func open(_ attempt: String, at node: Int, expiresIn: UInt32 = 600, subject: String = "user")
+        throws
+    {
+        let command = Example.open(attempt, expiresIn: expiresIn, subject: subject)
         let applied = try perform(command, definition: Example.flow, at: node)
         guard case .opened(isNew: true, _) = applied else {
             throw Refused(submission: nil)
@@ -627,10 +642,15 @@ final class Cluster {
 
     // MARK: States
 
-    func digest(_ node: Int) -> [UInt8] {
-        var all: [UInt8] = []
-        members[node].process?.replica.machine.forEachCanonicalChunk { all += $0 }
-        return all
+    /// A hash of a node's whole state, including the records that are only on disk.
+    func digest(_ node: Int) -> UInt64? {
+        let files = members[node].disk.files
+        let disk = DiskView(
+            read: { Array((files[$0.file] ?? []).dropFirst($0.offset).prefix($0.count)) },
+            version: { _ in 0 }
+        )
+        var known = CanonicalRecords()
+        return look(node) { $0.canonicalFingerprint(reading: disk, remembering: &known) }
     }
 
     /// Waits until all have applied the same log, and expects equal states.
@@ -704,9 +724,9 @@ extension Cluster {
         with(node) { replica in
             let limits = replica.configuration.limits
             replica.corruptState { machine in
-                let (index, time) = (machine.appliedIndex, machine.time)
+                let (index, time, level) = (machine.appliedIndex, machine.time, machine.level)
                 machine = StateMachine(limits: limits)
-                machine.applyNothing(at: index, time: time)
+                machine.activate(level, at: index, time: time)
             }
         }
     }
@@ -736,6 +756,8 @@ extension Cluster {
                     let time = LogTime(milliseconds: entry.time.milliseconds)
                     if let command = commands[at], at != last {
                         _ = machine.apply(command, at: index, time: time)
+                    } else if let level = entry.activatedLevel {
+                        machine.activate(level, at: index, time: time)
                     } else {
                         machine.applyNothing(at: index, time: time)
                     }

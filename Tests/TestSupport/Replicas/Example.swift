@@ -13,19 +13,23 @@ extension PeerMessage {
 
 /// Commands for the tests.
 enum Example {
-    static let flow = FlowDefinition(
-        digest: FlowDigest(bytes: Array("login".utf8)),
-        name: "login",
-        kind: .code,
-        prompt: "Please enter your code.",
-        retryPrompt: "Please try again.",
-        language: "en-US",
-        digits: 6,
-        maxTries: 3,
-        graceSeconds: 30,
-        expirySeconds: 600,
-        waitSeconds: 2
-    )
+    static let flow = {
+        var flow = FlowDefinition(
+            digest: FlowDigest(bytes: Array("login".utf8)),
+            name: "login",
+            kind: .code,
+            prompt: "Please enter your code.",
+            retryPrompt: "Please try again.",
+            language: "en-US",
+            digits: 6,
+            maxTries: 3,
+            graceSeconds: 30,
+            expirySeconds: 600,
+            waitSeconds: 2
+        )
+        flow.call = CallSettings(level: .newest, speech: flow.speech)
+        return flow
+    }()
     static let right = [UInt8](repeating: 0xAA, count: 32)
     static let wrong = [UInt8](repeating: 0xBB, count: 32)
 
@@ -49,18 +53,18 @@ enum Example {
         expiresIn seconds: UInt32 = 600,
         subject: String = "user"
     ) -> Command {
-        .open(
-            OpenAttempt(
-                attempt: id(attempt),
-                flow: flow.digest,
-                subject: subject,
-                expiresInSeconds: seconds,
-                challenge: right,
-                maxTries: 3,
-                targets: [Target(state: .verified, url: "https://bank.example/ok")],
-                origin: origin("us-east")
-            )
+        var open = OpenAttempt(
+            attempt: id(attempt),
+            flow: flow.digest,
+            subject: subject,
+            expiresInSeconds: seconds,
+            challenge: right,
+            maxTries: 3,
+            targets: [Target(state: .verified, url: "https://bank.example/ok")],
+            origin: origin("us-east")
         )
+        open.level = .newest
+        return .open(open)
     }
 
     static func callback(
@@ -71,7 +75,7 @@ enum Example {
         digits: [UInt8]? = nil
     ) -> Callback {
         let chosen = key.flatMap { CallbackKey(provider: "verdict", chosen: $0) }
-        return Callback(
+        var callback = Callback(
             attempt: id(attempt),
             key: chosen
                 ?? CallbackKey(provider: "verdict", call: "CA1", event: event, sequence: sequence),
@@ -86,5 +90,7 @@ enum Example {
             occurredAt: nil,
             origin: origin("us-east")
         )
+        callback.level = .newest
+        return callback
     }
 }
