@@ -103,7 +103,7 @@ import Verification
     )
     func reminders(seconds: UInt8) throws {
         var flow = Self.flow
-        flow.call = CallSettings(speech: flow.speech)
+        flow.call = CallSettings(level: .newest, speech: flow.speech)
         var silence = 0
         for poll: UInt32 in 1...100 {
             let text = try document(.wait(seconds: seconds), flow: flow, poll: poll)

@@ -30,7 +30,7 @@ extension Script {
         change: (inout Callback) -> Void = { _ in }
     ) -> Answer? {
         var callback = callback(event, key: "key-\(index)", attempt: Script.id(1), call: call)
-        callback.level = .three
+        callback.level = .newest
         change(&callback)
         return send(callback)?.answer
     }
@@ -144,7 +144,7 @@ struct AgentTests {
                 call: call,
                 digits: Script.wrong
             )
-            (press.level, press.shape) = (.three, DigitsShape(rawValue: length))
+            (press.level, press.shape) = (.newest, DigitsShape(rawValue: length))
             return script.send(press)?.answer
         }
         script.call("CA2")

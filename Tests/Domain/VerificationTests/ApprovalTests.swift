@@ -73,7 +73,7 @@ struct ApprovalTests {
         script.open(kind)
         script.call()
         var detection = script.callback(.answered, key: "detection")
-        (detection.level, detection.answeredBy) = (.three, .machine)
+        (detection.level, detection.answeredBy) = (.newest, .machine)
         script.send(detection)
         let answer = script.key(Script.right)
         #expect(answer?.next == .hangup && answer?.spokenCode == nil && script.state == .open)
@@ -129,7 +129,7 @@ struct ApprovalTests {
     func commands() throws {
         var script = Script.newest()
         var open = script.opening()
-        (open.level, open.isClientLimited, open.flowLimits.fraudLockSeconds) = (.three, true, 60)
+        (open.level, open.isClientLimited, open.flowLimits.fraudLockSeconds) = (.newest, true, 60)
         open.flowLimits.maxAttempts = .init(count: 5, seconds: 600)
         open.flowLimits.guessLimit = GuessLimit(failures: 5, lockSeconds: 900)
         var status = script.request()
@@ -138,7 +138,7 @@ struct ApprovalTests {
             var bytes: [UInt8] = []
             command.encode(into: &bytes)
             #expect(try Command(decoding: bytes) == command)
-            #expect(throws: CommandDecodeError.unsupportedVersion(3)) {
+            #expect(throws: CommandDecodeError.unsupportedVersion(FeatureLevel.newest.number)) {
                 try Command(decoding: bytes, upTo: .two)
             }
         }
@@ -192,6 +192,7 @@ struct FraudTests {
         #expect(script.alerts == ["0 fraud_reported va_1"])
         let reported = script.time
         script.advance(seconds: 10)
+        script.apply(.clock(.confirm(script.time, request: nil)))
         script.keep(details: 1, outcomes: nil)
         #expect(script.view?.isCompact == true && script.view?.fraudReportedAt == reported)
     }

@@ -124,7 +124,7 @@ struct CheckTests {
 
     @Test("three failed checks are free, and the fourth leads to the agent")
     func failedChecks() {
-        var script = Script.checked(failures: 1)
+        var script = Script.checked(failures: 5)
         for step: UInt32 in 2...4 {
             #expect(script.check(.failed)?.next == .gather(digits: 6, triesLeft: 3, step: step))
         }

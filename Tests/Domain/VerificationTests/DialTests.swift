@@ -94,9 +94,7 @@ struct DialTests {
     )
     func brokenTrunk(end: EndStatus) {
         var script = Script.newest()
-        script.activate(.four)
         script.open(.code) {
-            $0.level = .four
             $0.dial = FirstDial(to: Destination(digest: [1], sealed: [1, 0]), terms)
         }
         script.claim()
@@ -139,7 +137,7 @@ struct DialTests {
         var script = Script.dialled()
         script.claim()
         script.finish(.unknown)
-        script.wait(seconds: 79)
+        script.wait(seconds: 94)
         #expect(
             script.statuses == [.unknown] && script.machine.pendingDials.isEmpty
                 && script.first?.state == .open
@@ -211,7 +209,7 @@ struct DialTests {
                 && script.machine.pendingDials.isEmpty
         )
         #expect(
-            script.ring("CA1", dial: 1)?.prompt == .otherCall
+            script.ring("CA1", dial: 1)?.prompt == .handled
                 && script.first?.outcome?.verifiedCall == nil
         )
     }
@@ -224,7 +222,7 @@ struct DialTests {
         script.send(script.callback(.outcome, attempt: Script.id(1), call: nil, outcome: .verified))
         #expect(
             script.first?.outcome?.verifiedCall == nil
-                && script.ring("CA1", dial: 1)?.prompt == .otherCall
+                && script.ring("CA1", dial: 1)?.prompt == .handled
         )
     }
 

@@ -41,7 +41,7 @@ struct FeedTests {
         script.open(Script.id(1))
         script.open(Script.id(2))
         script.guess(Script.right, number: 1)
-        script.activate()
+        script.activate(.two)
         script.guess(Script.right, number: 2)
         let items = script.machine.allFeedItems
         #expect(items.map(\.attempt) == [Script.id(2)])
@@ -51,7 +51,7 @@ struct FeedTests {
 
     @Test("a leaf and its commitment keep their bytes, also after later callbacks")
     func frozenLeaf() throws {
-        var script = Script.upgraded()
+        var script = Script.upgraded(to: .two)
         script.open(number: 1)
         script.outcome(.verified, key: "k")
         script.cancel()

@@ -42,10 +42,10 @@ struct FlowLimitTests {
 
     @Test("failures from before the upgrade still count")
     func upgrade() {
-        var script = Script.upgraded()
+        var script = Script.upgraded(to: .two)
         script.open(number: 1, limit: three)
         for _ in 0..<2 { script.guess(Script.wrong, number: 1) }
-        script.activate(.three)
+        script.activate(.newest)
         script.apply(.defineFlow(Script.flow(.code)))
         script.open(.code, 2) { $0.guessLimit = three }
         script.type(Script.wrong, to: 2)
@@ -108,11 +108,12 @@ struct FlowLimitTests {
     func noComparison() {
         var script = Script.newest()
         let one = GuessLimit(failures: 1, lockSeconds: 0)
-        for number in 1...2 {
+        for number in 1...3 {
             script.open(.code, number) { ($0.guessLimit, $0.stated) = (one, .generate) }
         }
-        for digits in [Script.wrong, Script.right, Script.right] { script.type(digits) }
-        #expect(script.timeline.compactMap(\.check) == [.wrong, .locked])
+        script.type(Script.wrong, to: 3)
+        for _ in 0..<2 { script.type(Script.right) }
+        #expect(script.timeline.compactMap(\.check) == [.locked])
         script.advance(seconds: 600 + 3600)
         script.type(Script.right, to: 2)
         #expect(script.machine.timeline(Script.id(2))?.compactMap(\.check) == [])

@@ -72,11 +72,11 @@ struct GuessLimitTests {
         #expect(script.ann.failures == 1 && script.state == .open)
     }
 
-    @Test("the newest open's limit applies, and an empty subject has none")
+    @Test("an open with a higher limit ends no lock, and an empty subject has no limit")
     func changedLimit() {
         var script = locked(limit)
         script.open(number: 3, limit: GuessLimit(failures: 3, lockSeconds: 0))
-        #expect(!script.ann.isLocked && script.ann.failures == 2)
+        #expect(script.ann.isLocked && script.ann.failures == 2)
         script.open(number: 4, subject: "", limit: limit)
         for _ in 0..<3 { script.guess(Script.wrong, number: 4) }
         #expect(script.machine.state(of: Script.id(4)) == .open)

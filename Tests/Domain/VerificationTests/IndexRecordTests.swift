@@ -100,11 +100,11 @@ struct IndexRecordTests {
         #expect(script.machine.attemptIDs(ofCall: "CA1") == [Script.id(2)])
     }
 
-    @Test("a call keeps its first attempt and the newest ones", .inMemoryAndPaged)
+    @Test("a call keeps its newest attempts, led by the one that serves it", .inMemoryAndPaged)
     func fullCall() {
         var script = Script.upgraded()
         for number in 0..<34 { script.open(number: number, call: "CA1") }
-        let expected = ([0] + Array(3..<34)).map { Script.id($0) }
+        let expected = ([33] + Array(2..<33)).map { Script.id($0) }
         #expect(script.machine.attemptIDs(ofCall: "CA1") == expected)
     }
 

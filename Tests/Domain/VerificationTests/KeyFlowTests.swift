@@ -11,7 +11,7 @@ extension Script {
         change: (inout OpenAttempt) -> Void = { _ in }
     ) -> Script {
         var script = Script(limits: limits)
-        script.activate()
+        script.activate(.two)
         script.open(kind, change: change)
         return script
     }
@@ -22,7 +22,7 @@ extension Script {
     {
         var flow = Script.flow("keys", kind)
         flow.digest = FlowDigest(bytes: [kind.rawValue])
-        flow.call = CallSettings { Speech("\($0)") }
+        flow.call = CallSettings(level: .two) { Speech("\($0)") }
         apply(.defineFlow(flow))
         var open = opening(flow: flow, subject: "ann", targets: [], stated: [])
         (open.level, open.salt, open.codeShape) = (.two, salt, DigitsShape(rawValue: 6))

@@ -5,7 +5,9 @@ import Verification
 struct LevelTests {
     private static let flow = {
         var flow = Script.flow("signed", .code)
-        flow.call = CallSettings { Speech("text \($0)", language: "de-DE", voice: "Vicki") }
+        flow.call = CallSettings(level: .two) {
+            Speech("text \($0)", language: "de-DE", voice: "Vicki")
+        }
         flow.call?.connectionOverrides = "rc=2"
         flow.call?.approveKey = "5"
         flow.call?.fraudKey = "0"

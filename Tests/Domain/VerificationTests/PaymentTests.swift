@@ -32,7 +32,7 @@ extension Script {
             sequence: index,
             digits: digits
         )
-        (report.dial, report.level) = (dial, .four)
+        (report.dial, report.level) = (dial, .newest)
         return send(report)?.answer
     }
 
@@ -43,7 +43,7 @@ extension Script {
         checker: String = "bank",
         failures: UInt32? = 5,
         dials: Bool = false,
-        level: FeatureLevel = .four
+        level: FeatureLevel = .newest
     ) -> Applied {
         var flow = Script.flow(.code)
         flow.digest.bytes[0] = 100 + UInt8(checker.count)
@@ -88,7 +88,7 @@ extension Script {
 struct PaymentTests {
     @Test(
         "from level 5 on, the guess that locks the subject ends its attempt",
-        arguments: [FeatureLevel.four, .five]
+        arguments: [FeatureLevel.four, .newest]
     )
     func lockingGuess(level: FeatureLevel) {
         var script = Script.newest()
@@ -99,12 +99,12 @@ struct PaymentTests {
             #expect(seen == guesses)
         }
         let state = script.machine.state(of: Script.id(2))
-        #expect(state == (level == .five ? .rejected : .open))
+        #expect(state == (level == .four ? .open : .rejected))
     }
 
     @Test(
         "from level 5 on, silence takes a dialled call to the agent only after a key",
-        arguments: [FeatureLevel.four, .five]
+        arguments: [FeatureLevel.four, .newest]
     )
     func mailbox(level: FeatureLevel) {
         var script = Script.newest()

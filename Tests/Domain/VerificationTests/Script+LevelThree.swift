@@ -1,6 +1,6 @@
 import Verification
 
-/// Attempts of level 3, named by number, whose flows are named like their kinds.
+/// Attempts of the newest level, named by number, whose flows are named like their kinds.
 extension Script {
     static let fraud = [UInt8](repeating: 0xF0, count: 32)
 
@@ -10,7 +10,7 @@ extension Script {
         limits.feedPage = 2
         change(&limits)
         var script = Script(limits: limits)
-        script.activate(.three)
+        script.activate(.newest)
         for kind in [FlowKind.code, .confirm, .speak, .approve] {
             script.apply(.defineFlow(flow(kind)))
         }
@@ -20,7 +20,9 @@ extension Script {
     static func flow(_ kind: FlowKind) -> FlowDefinition {
         var flow = flow("\(kind)", kind)
         flow.digest = FlowDigest(bytes: Array(repeating: kind.rawValue, count: 32))
-        flow.call = CallSettings(level: .three) { Speech($0 == .first ? "Pay {amount}?" : "\($0)") }
+        flow.call = CallSettings(level: .newest) {
+            Speech($0 == .first ? "Pay {amount}?" : "\($0)")
+        }
         flow.call?.hangsUpOnMachine = true
         flow.call?.offersFraudKey = kind == .speak
         return flow
@@ -34,7 +36,7 @@ extension Script {
     ) -> Applied {
         let flow = Script.flow(kind)
         var open = opening(Script.id(number), flow: flow, subject: "ann", maxTries: 9)
-        (open.level, open.proofKey, open.origin.client) = (.three, "key", "backend")
+        (open.level, open.proofKey, open.origin.client) = (.newest, "key", "backend")
         open.codeShape = DigitsShape(rawValue: kind == .approve ? 1 : 6)
         if flow.fraudKey != nil { open.fraudKey = Script.fraud }
         change(&open)
@@ -58,7 +60,7 @@ extension Script {
             event: request.event,
             sequence: request.sequence
         )
-        (request.provider, request.level) = ("plivo", .three)
+        (request.provider, request.level) = ("plivo", .newest)
         return request
     }
 

@@ -1,13 +1,13 @@
 import Verification
 
-/// Attempts of level 2, named by number.
+/// Attempts of the active level, named by number.
 extension Script {
-    /// At level 2, with three items in a page of the feed.
-    static func upgraded() -> Script {
+    /// With three items in a page of the feed.
+    static func upgraded(to level: FeatureLevel = .newest) -> Script {
         var limits = VerificationLimits()
         limits.feedPage = 3
         var script = Script(limits: limits)
-        script.activate()
+        script.activate(level)
         return script
     }
 
@@ -22,7 +22,7 @@ extension Script {
         expiresIn: UInt32 = 600
     ) -> Applied {
         var open = opening(Script.id(number), subject: subject, expiresIn: expiresIn, maxTries: 9)
-        (open.level, open.call, open.guessLimit) = (.two, call, limit)
+        (open.level, open.call, open.guessLimit) = (machine.level, call, limit)
         open.salt = Salt(high: 1, low: 2)
         return apply(.open(open))
     }

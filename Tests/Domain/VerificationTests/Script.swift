@@ -65,7 +65,7 @@ struct Script: ~Copyable {
         return applied
     }
 
-    mutating func activate(_ level: FeatureLevel = .two) {
+    mutating func activate(_ level: FeatureLevel) {
         index += 1
         let (entry, time) = (entry, time)
         machine.activate(level, at: entry, time: time)

@@ -94,7 +94,7 @@ package struct CallSettings: Hashable, Sendable {
     /// A `code` flow speaks its prompt to the end before each entry.
     package var hasFullPrompt = false
 
-    package init(level: FeatureLevel = .two, speech: (Prompt) -> Speech) {
+    package init(level: FeatureLevel, speech: (Prompt) -> Speech) {
         self.level = level
         speeches = Prompt.all(at: level).map(speech)
     }

@@ -11,7 +11,7 @@ struct IVRInputTests {
 
     private func open(_ body: String) throws(Problem) -> OpenAttempt {
         var flow = Fixture.flow
-        flow.call = CallSettings { _ in Speech("Hello") }
+        flow.call = CallSettings(level: .newest) { _ in Speech("Hello") }
         let reader = BodyReader(
             flow: { [flow] _ in ConfiguredFlow(definition: flow, targets: []) },
             allowsTarget: { _ in true },
