@@ -522,10 +522,12 @@ final class Cluster {
         let nodes = nodes ?? members.indices.filter { members[$0].process != nil }
         let isElected = run(atMost: .seconds(10)) {
             guard let leader, leader != old else { return false }
+            // A new cluster activates its level first, unless an older member prevents that.
+            let isUpgrading = look(leader) { $0.isFullyUpgraded || $0.isActivating(at: now) }
             return nodes.allSatisfy { node in
                 look(node) {
                     $0.canCommit && $0.raft.leader == members[leader].id
-                        && ($0.isFullyUpgraded || !$0.isActivating(at: now))
+                        && (isUpgrading == false || $0.isFullyUpgraded || !$0.isActivating(at: now))
                 } == true
             }
         }
