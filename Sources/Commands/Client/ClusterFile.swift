@@ -177,7 +177,7 @@ package struct ClusterFile: Codable, Sendable {
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         do {
             var text = String(bounded: try encoder.encode(self)) + "\n"
-            // Scripts from the first release find Twilio's secret as the only line with `"secret" : `.
+            // The manual's script finds Twilio's secret as the only line with `"secret" : `.
             let others = [
                 providers?.signalwire?.secret, providers?.plivo?.secret, providers?.jambonz?.secret,
                 providers?.vonage?.secret, providers?.asterisk?.secret,

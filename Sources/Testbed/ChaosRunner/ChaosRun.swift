@@ -45,7 +45,7 @@ final class ChaosRun: HarnessRun {
     private let progress = ProgressLine()
     private var notes: [String] = []
     private var facts = RunFacts()
-    private var hasIndexFiles = false
+    private var hasIndexFiles: Bool { !settings.seed.isMultiple(of: 2) }
     /// When the load began, and whether it goes on.
     private var loadBegan: UInt64 = 0
     private var isLoaded = false
@@ -185,15 +185,10 @@ final class ChaosRun: HarnessRun {
 
     /// Odd seeds run with index files, and without a cache so that requests read them.
     private func configure() throws(CommandFailure) {
-        let sections = [receiver.settings, carriers.settings]
-        if !settings.seed.isMultiple(of: 2) {
-            let state = "  state: { index_after_records: \(Self.indexAfterRecords), cache_mib: 0 },"
-            try nodes.writeConfigurations(adding: sections + [state])
-            hasIndexFiles = try nodes.cluster.acceptsConfiguration()
-            if hasIndexFiles { return }
-            notes.append("no index files: the nodes' binary refuses state.index_after_records")
-        }
-        try nodes.writeConfigurations(adding: sections)
+        let state = "  state: { index_after_records: \(Self.indexAfterRecords), cache_mib: 0 },"
+        try nodes.writeConfigurations(
+            adding: [receiver.settings, carriers.settings] + (hasIndexFiles ? [state] : [])
+        )
     }
 
     private func chaos(

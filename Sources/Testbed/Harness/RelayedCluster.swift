@@ -130,12 +130,6 @@ package final class RelayedCluster {
         )
     }
 
-    /// Whether the nodes' binary, which may be an older release, knows all settings.
-    package func acceptsConfiguration() throws(CommandFailure) -> Bool {
-        let words = [binary, "check-config", local.configuration(of: number(in: 1))]
-        return try SupervisedProcess(words, output: "\(directory)/check-config.log").wait() == 0
-    }
-
     /// The number of the node in a slot; an extra node is addressed by its own number.
     package func number(in slot: Int) -> Int { slot > count ? slot : members[slot - 1].node }
 

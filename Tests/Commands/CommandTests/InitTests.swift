@@ -184,7 +184,7 @@ final class InitTests {
         #expect(try uris() == ["verdict:///\(name)/node/1"])
         #expect(Commands.run(["check-config", "\(directory)/node-1/verdict.json5"]) == .done)
 
-        // A renewal keeps the spelling that older releases need.
+        // A renewal replaces the spelling that Go clients refuse.
         let old = "verdict://\(name)/node/1"
         let ca = try PEMFiles.identity(
             certificate: "\(directory)/ca.pem",
@@ -193,7 +193,7 @@ final class InitTests {
         try Data(ca.issue("node", names: [.uri(old)], days: 1).certificate.pem.utf8)
             .write(to: URL(filePath: "\(directory)/node-1/node.pem"))
         #expect(run("certificate issue", ["--node", "1"]) == .done)
-        #expect(try uris() == [old])
+        #expect(try uris() == ["verdict:///\(name)/node/1"])
     }
 
     @Test(

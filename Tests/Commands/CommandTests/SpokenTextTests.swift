@@ -62,7 +62,6 @@ struct SpokenTextTests {
         let numbers = SpokenNumber.all(in: "Pay 2 000 000 or 12.5, code 1, 2. Call 0 800 500 500.")
         #expect(numbers.map(\.whole) == [2_000_000, 12, 1, 2, 800_500_500])
         #expect(numbers.filter(\.hasFraction).map(\.text) == ["12.5"])
-        #expect(numbers.filter(\.isLikePhoneNumber).map(\.text) == ["0 800 500 500"])
     }
 
     @Test("espeak-ng is found behind another program, and a script is not cut short")

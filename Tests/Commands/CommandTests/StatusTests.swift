@@ -44,22 +44,6 @@ struct StatusTests {
         #expect(summary.status == .done)
     }
 
-    @Test(
-        "a paused webhook's lag is judged for nodes without findings",
-        arguments: [(9, Finding.Severity.warning), (10, .critical), (Int.max, .critical)]
-    )
-    func pausedAtOlderNodes(lag: Int, severity: Finding.Severity) throws {
-        let list = """
-            {"webhooks": [{"name": "crm", "destination": "d", "registered": true, "paused": true, "cursor": 0,
-              "lag": \(lag), "retries": 0, "dead_letter_sequences": [], "skipped": 0}]}
-            """
-        var details = ClusterSummary.Details()
-        details.webhooks = try JSONDecoder().decode(WebhookList.self, from: Data(list.utf8))
-        let old = try view(#"{"leader":1,"term":4,"nodes":[{"node":1}]}"#)
-        let summary = ClusterSummary(members, answers: [(1, old)], failures: [:], details: details)
-        #expect(summary.findings.map(\.severity) == [severity])
-    }
-
     @Test("a region with most of the voters is named, and the exit status stays")
     func criticalRegion() throws {
         let leader = try view(

@@ -83,9 +83,4 @@ struct StopCheckTests {
         )
     }
 
-    @Test("judges an older release by what it has applied")
-    func olderRelease() throws {
-        #expect(try reasons(stopping: 2, own: [3: #""applied_index":9"#]).isEmpty)
-        #expect(try !reasons(stopping: 2, own: [3: #""applied_index":8"#]).isEmpty)
-    }
 }

@@ -15,7 +15,7 @@ from kit.carrier import BLOCKED, DECLINED, carriers
 from cluster import NODES, Cluster, local_cluster, new_webhook_secret, wait_until
 
 RELEASED = Path(__file__).with_suffix(".json")
-# Releases up to 0.5.0 list every carrier with many failed dials here, and always with both counts.
+# Every failing carrier has both counts.
 COUNTS = {f".faults.failing_carriers[].{name}_dials number" for name in ("failed", "recent")}
 
 

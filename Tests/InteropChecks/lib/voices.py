@@ -287,7 +287,7 @@ class FaultyNode(Handler):
 
     def do_POST(self) -> None:
         self.body()
-        self.respond(200, f"<Response>{self.verb}</Response>".encode(), **{"Verdict-Variables": "true"})
+        self.respond(200, f"<Response>{self.verb}</Response>".encode())
 
 
 def impossible_numbers(cluster: Cluster) -> None:
@@ -299,15 +299,6 @@ def impossible_numbers(cluster: Cluster) -> None:
             error = agi.play(cluster, name, speech, "1", origin=server.origin)["error"]
             assert "cannot run the response" in error and name in error, error
             assert "Sorry" in texts.read_text(), "the caller hears the error prompt"
-
-
-def older_node(cluster: Cluster) -> None:
-    """It does not name the amounts, so every number counts."""
-    with Server(FaultyNode) as server:
-        for text, is_said in ("2000000", False), ("2000, 0 800 500 500", True):
-            FaultyNode.verb = f'<Say language="uk">{text}</Say><Hangup/>'
-            error = agi.play(cluster, "older", ESPEAK, "", origin=server.origin)["error"]
-            assert not error if is_said else "cannot say" in error, (text, error)
 
 
 def time_piper(cluster: Cluster) -> None:
@@ -345,7 +336,7 @@ def main() -> None:
         every_language(cluster)
         cluster.start(*NODES)
         with ThreadPoolExecutor() as pool:
-            checks = faulty_numbers, other_numbers, order_numbers, spellings, natural_voices, older_node
+            checks = faulty_numbers, other_numbers, order_numbers, spellings, natural_voices
             for check in [pool.submit(check, cluster) for check in checks]:
                 check.result()
         extra_runs(cluster)

@@ -77,7 +77,7 @@ package enum WebhookCommands {
             return [
                 webhook.name, webhook.destination, state, "\(webhook.cursor)", "\(webhook.lag)",
                 "\(webhook.retries)", "\(webhook.dead_letter_sequences.count)",
-                "\(webhook.skipped)", webhook.stream ?? "outcomes",
+                "\(webhook.skipped)", webhook.stream,
                 "\(ClusterFacts.Webhook(webhook).undelivered)",
             ]
         }

@@ -112,7 +112,7 @@ package enum BackupCommand {
 private struct BackupTransfer {
     private let client: ClusterClient
     private let name: String
-    /// The node had a majority at the start and when its checkpoint was ready; older nodes do not say.
+    /// The node had a majority at the start and when its checkpoint was ready.
     private(set) var isCurrent: Bool?
     /// Whether the files in the directory are from this transfer.
     private(set) var hasWritten = false

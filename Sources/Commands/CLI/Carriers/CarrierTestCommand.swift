@@ -89,7 +89,6 @@ package struct CarrierTestCommand {
             switch (reply.status, reply.response.problem?.field) {
             case (400, "dial.carrier"): continue
             case (400, "dial.to"): throw CommandFailure(.usage, text)
-            case (400, _): throw CommandFailure(.no, "\(text); the node may run an older release")
             default: throw CommandFailure(.no, text)
             }
         }

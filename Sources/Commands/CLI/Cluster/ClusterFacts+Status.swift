@@ -2,7 +2,7 @@ import Client
 import Findings
 import Verification
 
-/// Every release serves these values, so `verdict status` also judges older nodes, and those that are cut off.
+/// `verdict status` asks every node, so it also judges those that are cut off.
 extension ClusterFacts {
     /// `judge` is the leader's view, or else any.
     init(
@@ -26,9 +26,6 @@ extension ClusterFacts {
         }
         tlsErrors = answers.flatMap { $0.view.links ?? [] }.compactMap { link in
             link.tls_error.map { (link.from, link.to, $0) }
-        }
-        if answers.allSatisfy({ $0.view.findings == nil }) {
-            webhooks = details.webhooks?.webhooks.map(Webhook.init) ?? []
         }
         let members = judge?.nodes ?? []
         let carriers = details.newestCarriers(leader: judge?.leader)
@@ -118,8 +115,6 @@ extension ClusterFacts.Webhook {
         self.init(name: webhook.name)
         isPaused = webhook.paused
         lag = webhook.lag
-        // The API gives no ages, and the diagnosis counts no further.
-        backlogAges = Array(repeating: 0, count: min(Int(clamping: lag), RecentResults.length))
         retries = webhook.retries
         deadLetters = webhook.dead_letter_sequences.count
         lastError = webhook.last_error

@@ -131,10 +131,9 @@ package struct ClusterSummary: Encodable, Sendable {
                 row.intake = own?.intake
                 row.clock_correction_ms = own?.clock_correction_ms
                 row.log_missing_entries = own?.log_missing_entries
-                // The first release says none of the three.
-                row.version = own?.version ?? "0.1.0"
-                row.supported_level = own?.supported_level ?? 1
-                row.level = answer.view.level ?? 1
+                row.version = own?.version
+                row.supported_level = own?.supported_level
+                row.level = answer.view.level
             }
             row.configuration_differs = differences[member.node]
             row.problem = failures[member.node]
@@ -216,7 +215,6 @@ package struct ClusterSummary: Encodable, Sendable {
         details.remedies = RemedyContext(file)
         let leader = Self.leader(in: answers)
         let answering = file.nodes.filter { failures[$0.node] == nil }
-        // A release without this route has no changes either.
         if let leader = answering.first(where: { $0.node == leader }) {
             details.changing = try? file.send(.members, to: leader, within: timeout).value?.changing
             if withServices {

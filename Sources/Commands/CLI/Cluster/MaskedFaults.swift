@@ -26,13 +26,7 @@ struct MaskedFaults: Encodable, Sendable {
     }
 
     mutating func add(_ carriers: CarrierList?, _ webhooks: WebhookList?) {
-        for var carrier in carriers?.carriers ?? []
-        where carrier.failing == true || carrier.failed_dials != nil {
-            // A node of 0.6.0 may omit the counts.
-            carrier.failed_dials = carrier.failed_dials ?? 0
-            carrier.recent_dials = carrier.recent_dials ?? 0
-            failing_carriers.append(carrier)
-        }
+        failing_carriers = (carriers?.carriers ?? []).filter { $0.failed_dials != nil }
         refusing_carriers = failing_carriers.filter { $0.failing == false }
         busy_carriers = (carriers?.carriers ?? []).filter {
             $0.wait_seconds ?? 0 > DialQueue.usualWaitSeconds

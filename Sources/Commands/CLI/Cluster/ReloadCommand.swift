@@ -27,7 +27,7 @@ package enum ReloadCommand {
         guard let result else {
             throw CommandFailure(
                 .unreachable,
-                "process \(process) got SIGHUP but did not answer; it may be starting or run an older release, so check its log"
+                "process \(process) got SIGHUP but did not answer; it may be starting, so check its log"
             )
         }
         guard result.succeeded else {

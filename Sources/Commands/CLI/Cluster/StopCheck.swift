@@ -52,9 +52,7 @@ struct StopCheck {
         if let condition = own.condition, condition != "healthy" { return "is \(condition)" }
         if own.avoids_leading?.contains("stopping") == true { return "is stopping" }
         if let disk = own.disk, ["stalled", "full"].contains(disk) { return "has a \(disk) disk" }
-        // Releases before 0.5.0 do not say.
-        let committed = leader.nodes.first { $0.node == leader.leader }?.commit_index ?? .max
-        return own.caught_up ?? (own.applied_index ?? 0 >= committed) ? nil : "has not caught up"
+        return own.caught_up == true ? nil : "has not caught up"
     }
 
     private func areLinked(_ one: Int, _ other: Int) -> Bool {

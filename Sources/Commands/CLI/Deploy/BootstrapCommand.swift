@@ -124,7 +124,6 @@ private struct BootstrapRun {
         let detail = reply.response.problem?.detail ?? reply.response.problemText
         switch reply.status {
         case 200: return nil
-        case 404: return "its release has no bootstrap, and founds the cluster by itself"
         case 409: throw CommandFailure(.no, "node \(node.node): \(detail)")
         case 500...: return detail
         default: throw CommandFailure(.no, "node \(node.node): \(reply.response.problemText)")

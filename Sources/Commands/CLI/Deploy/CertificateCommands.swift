@@ -83,17 +83,7 @@ package enum CertificateCommands {
         let stem = isLocal ? local.keyPairStem(of: node) : "\(directory)/node-\(node)/node"
         let old = (try? PEMFiles.certificates("\(stem).pem")) ?? []
         hosts += old.flatMap(\.hosts).compactMap(parseHost)
-        // Nodes of an older release would refuse the other spelling.
-        let id = NodeID(UInt32(node))
-        let legacy = TLSSettings.legacyURI(cluster: authority.cluster, node: id)
-        let kept = old.flatMap(\.uris).first { $0 == legacy }
-        if let kept, kept != TLSSettings.uri(cluster: authority.cluster, node: id) {
-            Terminal.error(
-                "warning: Go clients refuse the name \(kept); once all nodes are upgraded, "
-                    + "delete \(stem).pem and issue it again with each --host"
-            )
-        }
-        let identity = try authority.issue(node: node, hosts: hosts, days: days, uri: kept)
+        let identity = try authority.issue(node: node, hosts: hosts, days: days)
         try identity.files(at: stem).replace()
         let until = min(identity.certificate.validUntil, authority.identity.certificate.validUntil)
         Terminal.print(

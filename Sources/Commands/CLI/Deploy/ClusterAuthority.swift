@@ -45,10 +45,10 @@ package struct ClusterAuthority {
     func files(in directory: String) -> [NewFile] { identity.files(at: "\(directory)/ca") }
 
     /// A certificate for both ports of a node; `hosts` are the names and addresses that HTTPS clients use.
-    func issue(node: Int, hosts: [String], days: Int, uri: String? = nil) throws(CommandFailure)
+    func issue(node: Int, hosts: [String], days: Int) throws(CommandFailure)
         -> TLSIdentity
     {
-        let uri = uri ?? TLSSettings.uri(cluster: cluster, node: NodeID(UInt32(node)))
+        let uri = TLSSettings.uri(cluster: cluster, node: NodeID(UInt32(node)))
         var names = [TLSIdentity.Name.uri(uri)]
         for host in hosts + [ClusterAuthority.sharedName] {
             let name: TLSIdentity.Name =

@@ -92,11 +92,7 @@ final class MemberClient {
         let reply = try ClusterClient(file: file, nodes: [node], timeout: min(timeout, .seconds(3)))
             .send(.members)
         if let list = reply.value { return list }
-        let problem =
-            reply.status == 404
-            ? "its release cannot change members; upgrade the cluster first"
-            : reply.response.problemText
-        throw CommandFailure(.no, "node \(node.node): \(problem)")
+        throw CommandFailure(.no, "node \(node.node): \(reply.response.problemText)")
     }
 
     /// Sends a change of `node` to the leader, and repeats it through elections; changes are idempotent.

@@ -59,13 +59,8 @@ final class AmountCheck {
     }
 
     private static func amounts(in speech: Speech, of document: CallDocument) -> [SpokenNumber] {
-        let text = SpokenText.of(speech.text)
-        guard let amounts = document.amounts else {
-            // A node before 0.9.0 does not name them.
-            guard document.hasVariables else { return [] }
-            return SpokenNumber.all(in: text).filter { !$0.isLikePhoneNumber }
-        }
-        let digits = text.filter(\.isNumber)
+        guard let amounts = document.amounts else { return [] }
+        let digits = SpokenText.of(speech.text).filter(\.isNumber)
         return SpokenNumber.all(in: amounts).filter { digits.contains($0.digits) }
     }
 

@@ -20,7 +20,6 @@ package struct SpokenNumber: Hashable {
         }
     }
 
-    package var isLikePhoneNumber: Bool { text.starts(with: /\+|0[0-9 ]/) }
     var digits: String { text.filter(\.isNumber) }
 
     /// From a million on, only its first group, which has far fewer contrasts and still needs the word for its size.

@@ -60,9 +60,7 @@ package struct CallDocument: Sendable {
     package let steps: [Step]
     /// Where a platform without status callbacks reports a hang-up during this document.
     package var hangupLink: CallLink?
-    /// Its attempt has variables, such as an amount; only responses for Asterisk say so.
-    package var hasVariables = false
-    /// The numbers of the amounts among them; nodes before 0.9.0 do not name them.
+    /// The numbers of its attempt's amounts; only responses for Asterisk name them.
     var amounts: String?
 
     /// Verdict itself never asks for more than 255 seconds.

@@ -156,7 +156,6 @@ package struct CallPlayer {
             } catch {
                 throw CommandFailure(.no, "\(platform.name) cannot run the response: \(error)")
             }
-            document.hasVariables = page.delivery?.hasVariables == true
             document.amounts = page.delivery?.amounts
             var next = try run(document, recordings: page.delivery?.recordings ?? [:], caller)
             if case .request = next {

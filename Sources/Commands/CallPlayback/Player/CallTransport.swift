@@ -35,9 +35,6 @@ package final class CallTransport {
         var disposition: String? { response.headers.first("verdict-disposition") }
         var pending: String? { response.headers.first("verdict-pending") }
         var isHold: Bool { pending == "hold" }
-        var hasVariables: Bool {
-            response.headers.count(AsteriskProvider.variablesHeader.lowercased()) > 0
-        }
         var amounts: String? { response.headers.first(AmountsHeader.name.lowercased()) }
         var isAtFallbackURL: Bool { request.url.target.hasSuffix("fallback=1") }
 

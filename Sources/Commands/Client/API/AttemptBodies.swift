@@ -162,7 +162,7 @@ package struct Timeline: Decodable, Sendable {
         }
     }
     var attempt: String
-    /// The kind of the attempt's flow; older nodes leave it out.
+    /// The kind of the attempt's flow.
     package var kind: String?
     package var entries: [Entry]
 }

@@ -1,4 +1,4 @@
-/// What a node says of its carriers and their callbacks; older nodes leave out what is optional.
+/// What a node says of its carriers and their callbacks.
 package struct CarrierList: Decodable, Sendable {
     package struct Carrier: Codable, Sendable {
         package var name: String

@@ -51,7 +51,6 @@ package struct ClusterView: Decodable, Sendable {
     package var leader: Int?
     package var term: UInt64
     package var nodes: [Node]
-    /// Older nodes do not say.
     package var cluster: String?
     package var retention: Retention?
     package var links: [Link]?
@@ -67,7 +66,6 @@ package struct ClusterView: Decodable, Sendable {
     package var best_leader: Int?
     package var decision_ms: Double?
     package var best_decision_ms: Double?
-    /// Absent before 0.8.0.
     package var findings: [Finding]?
 }
 
@@ -137,7 +135,6 @@ package struct BackupState: Decodable {
     package var state: String
     package var entry: Entry?
     package var log_from: UInt64?
-    /// Older nodes do not say.
     package var compared, current: Bool?
     package var files: [File]?
 }

@@ -192,7 +192,6 @@ extension Endpoint {
 
     package static func confirmClock(now: String, keepsNewest: Bool = false) -> Self
     where Body == ConfirmedClock {
-        // A header, because older nodes refuse an unknown parameter.
         Self(.post, "/v1/cluster/clock?now=\(APIPath.escaped(now))", as: .operate)
             .adding("Verdict-Keep-Newest", "\(keepsNewest)")
     }

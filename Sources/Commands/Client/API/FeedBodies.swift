@@ -10,7 +10,7 @@ package struct FeedPage: Decodable {
     }
     package var origin: String
     package var items: [Item]
-    /// The last sequence that was examined; releases before 0.7.0 do not send it.
+    /// The last sequence that was examined.
     package var cursor: UInt64?
     /// Set if the token is limited to these.
     package var flows: [String]?
@@ -24,8 +24,7 @@ package struct WebhookList: Decodable {
     package struct Webhook: Decodable {
         package var name: String
         package var destination: String
-        /// Release 0.2.0 does not send it.
-        package var stream: String?
+        package var stream: String
         package var registered: Bool
         package var paused: Bool
         package var paused_until: String?

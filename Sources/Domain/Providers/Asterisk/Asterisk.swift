@@ -7,7 +7,7 @@ package struct AsteriskProvider: Provider {
     /// Short, because the caller hears nothing while `verdict agi` waits for a node that may be dead.
     package static let maxHoldSeconds: UInt8 = 3
     /// Marks each document of an attempt with variables, such as an amount, which the PBX's voice must say rightly.
-    package static let variablesHeader = "Verdict-Variables"
+    static let variablesHeader = "Verdict-Variables"
 
     /// `verdict agi` takes any server error to another node, so it needs no URL to fall back on.
     package let traits = ProviderTraits(

@@ -41,8 +41,8 @@ package struct TLSSettings: Hashable, Sendable {
         return legacyURI(cluster: isHost ? cluster : "/\(cluster)", node: node)
     }
 
-    /// The only spelling that releases up to feature level 2 accept.
-    package static func legacyURI(cluster: String, node: NodeID) -> String {
+    /// The spelling in certificates that earlier releases have issued.
+    private static func legacyURI(cluster: String, node: NodeID) -> String {
         "verdict://\(cluster)/node/\(node.number)"
     }
 

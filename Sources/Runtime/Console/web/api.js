@@ -112,7 +112,7 @@
  * @property {Member[]} nodes
  * @property {Link[]} links
  * @property {{as_of: string, sequence: number, open_attempts: number, last_expires_at?: string}} [restored]
- * @property {Finding[]} [findings] the worst first; an older release has none
+ * @property {Finding[]} findings the worst first
  * @property {string[]} [scopes] of the token that asked
  */
 

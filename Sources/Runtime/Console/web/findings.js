@@ -69,7 +69,6 @@ function disputesNotice(findings) {
  * @returns {import("./dom.js").Child[]}
  */
 export function findingNotices({ findings, nodes, leader }) {
-  if (!findings) return [notice("note", "This node runs an older release. Reload the page to get its console.")];
   const leading = nodes.find((member) => member.node === leader);
   const leads = leading && ` Node ${leading.node} (${leading.region}) leads.`;
   const disputed = findings.filter(isDispute);

@@ -21,9 +21,7 @@ final class VerdictTarget: CompareTarget {
         try processes.run([
             binary, "local", "init", "--dir", local.directory, "--base-port", "\(base)",
         ])
-        // The first release has no peer TLS, which saves it work.
-        let hasTLS = ClusterFile.access("\(local.keyPairStem(of: 1)).pem")
-        version = try processes.run([binary, "--version"]) + ", peer TLS \(hasTLS ? "on" : "off")"
+        version = try processes.run([binary, "--version"]) + ", peer TLS on"
         for node in 1...3 {
             let configuration = local.configuration(of: node)
             try processes.start("node-\(node)", [binary, "serve", "--config", configuration])

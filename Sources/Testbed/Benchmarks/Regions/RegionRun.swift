@@ -104,11 +104,6 @@ final class RegionRun: HarnessRun {
             $0.region = matrix.regions[$0.node - 1]
             if services != nil, $0.node == matrix.tieBreaker { $0.public = "" }
         }
-        // Release 0.6.0 refuses it, and its defaults are its highest values.
-        if let services, services.maxInFlight != nil, try !nodes.acceptsConfiguration() {
-            services.maxInFlight = nil
-            for slot in 1...nodes.count { try nodes.configure(slot: slot) }
-        }
         for node in 1...nodes.count { try nodes.start(node) }
         let requests = try HarnessRequests(nodes.file)
         let monitor = ClusterMonitor(loop, requests, addresses: nodes.addresses)

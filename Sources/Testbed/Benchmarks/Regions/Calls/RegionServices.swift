@@ -26,7 +26,7 @@ final class RegionServices {
     private let checkerAccount: TrialChecker
     private let nodes: [Int]
     /// For the checker and the receiver; `nil` leaves the nodes' defaults.
-    var maxInFlight: Int?
+    private var maxInFlight: Int?
     /// Each leads from a node to a service's port.
     private var routes: [Relay] = []
 
@@ -65,7 +65,7 @@ final class RegionServices {
 
     /// The limits in `settings`, for a report.
     var limits: String {
-        let inFlight = maxInFlight.map { "\($0)" } ?? "at its default (this binary refuses more)"
+        let inFlight = maxInFlight.map { "\($0)" } ?? "at its default "
         return
             "max_calls_per_hour \(carriers.maxCallsPerHour), calls_per_second \(ChaosCarriers.callsPerSecond) at each of \(carriers.prefixes.count) carriers, "
             + "max_in_flight of webhook and checker \(inFlight)"
