@@ -26,6 +26,10 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     /// Release 0.9: whoever follows the manual is safe.
     package static let nine = FeatureLevel(9)
     package static let newest = nine
+    /// The oldest level that a node serves: that of the previous release. Older ones exist only in stored data.
+    package static let floor = nine
+    /// That of every log before its first activation.
+    package static let initial = one
 
     package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
     package var description: String { "\(number)" }

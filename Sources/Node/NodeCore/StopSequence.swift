@@ -84,7 +84,7 @@ package struct StopSequence {
     private func exit(isDrained: Bool, _ replica: inout ReplicaNode) -> Action? {
         if isLeaving {
             replica.finishServing()
-            guard replica.mayExit else { return nil }
+            guard replica.isRemoved else { return nil }
         }
         log.info(
             "node",

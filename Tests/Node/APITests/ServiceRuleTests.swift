@@ -129,23 +129,4 @@ struct ServiceRuleTests {
         #expect(longest < .seconds(2))
     }
 
-    @Test(
-        "work leaves a node without egress in a cluster that is half upgraded",
-        arguments: [[1], [2, 3]],
-        [true, false]
-    )
-    func halfUpgraded(olderNodes: [Int], isDownEverywhere: Bool) throws {
-        let traffic = try VirtualTraffic([.carrier, .checker], olderNodes: olderNodes)
-        let leader = try traffic.cluster.leader()
-        traffic.nodes = [leader]
-        for kind in [VirtualTraffic.Kind.carrier, .checker] {
-            traffic[kind].faults = [
-                .init(failure: .refused, nodes: isDownEverywhere ? [1, 2, 3] : [leader])
-            ]
-        }
-        try traffic.play(perSecond: 1, seconds: 15)
-        try traffic.wait(seconds: 2)
-        #expect((try traffic.cluster.leader() == leader) == isDownEverywhere)
-        #expect(isDownEverywhere || traffic.calls.allSatisfy { $0.rings == 1 && $0.wasMoved })
-    }
 }

@@ -113,7 +113,7 @@ extension VirtualCluster {
 @Suite("a reload of webhooks")
 struct WebhookReloadTests {
     @Test(
-        "nodes announce their states and flows, so that a leader of 0.8.0 keeps what it has postponed"
+        "nodes announce the flows of their webhooks"
     )
     func announcement() throws {
         try withCluster(starts: false) { cluster in
@@ -126,7 +126,6 @@ struct WebhookReloadTests {
             cluster.replicas.run(for: .seconds(1))
             let own = WebhookAnnouncement(
                 name: "crm",
-                states: [.cancelled],
                 flows: FlowFilter(["app"])
             )
             #expect(announced == [own])

@@ -73,7 +73,7 @@ struct SurvivorTests {
     )
     func carriesOver(isUpgraded: Bool, hasCheckpoint: Bool) throws {
         let configure: (inout ReplicaConfiguration) -> Void = {
-            if !isUpgraded { $0.release = .first }
+            if !isUpgraded { $0.release.level = .initial }
             if hasCheckpoint { $0.state.checkpointBytes = 2000 }
         }
         let old = try LoneNode.withAttempts(40, configure: configure)

@@ -179,19 +179,4 @@ struct LeaderChoiceTests {
         )
     }
 
-    @Test("a node of an older release is tried only if no newer one can dial")
-    func olderRelease() throws {
-        let cluster = try Cluster.measured()
-        cluster.intercept = { from, _, message in
-            guard from == 1, case .roundTrips(let report) = message else { return message }
-            let newer = [NodeID(.max - 3), NodeID(.max - 4)]
-            return .roundTrips(RoundTripReport(report.items.filter { !newer.contains($0.node) }))
-        }
-        for node in [0, 2] { cluster.prefer(node, receivers: 1) }
-        #expect(cluster.keepsTerm(at: 0, seconds: 20))
-        for (leader, next) in [(0, 2), (2, 1)] {
-            cluster.prefer(leader, carriers: 1, receivers: 1)
-            #expect(cluster.leads([next], within: .seconds(6)))
-        }
-    }
 }

@@ -161,7 +161,9 @@ struct MembershipTests {
         for (age, step) in [(1, MemberChangeStep.needsStop), (9000, .blocked(.hasQueuedCallbacks))]
         {
             let queued = IntakeDepth(records: 1, bytes: 9, oldestMilliseconds: UInt64(age))
-            cluster.with(2) { $0.share(NodeDetails(intake: queued, certificates: [])) }
+            cluster.with(2) {
+                $0.broadcast(.details(NodeDetails(intake: queued, certificates: [])))
+            }
             cluster.run(for: .milliseconds(100))
             #expect(try cluster.step(.remove(3)) == step)
         }
@@ -181,12 +183,12 @@ struct MembershipTests {
         try cluster.requestStop(of: 1)
         cluster.run(for: .seconds(5))
         #expect(try cluster.decides("a", at: 0))
-        #expect(cluster.voters(at: 0) == [1, 2] && cluster.look(1) { $0.mayExit } == false)
+        #expect(cluster.voters(at: 0) == [1, 2] && cluster.look(1) { $0.isRemoved } == false)
         cluster.with(1) { $0.finishServing() }
         cluster.run(for: .seconds(1))
         #expect(try cluster.step(.remove(2)) == .done)
         cluster.connect(1, 0)
-        #expect(cluster.look(1) { $0.mayExit } == true)
+        #expect(cluster.look(1) { $0.isRemoved } == true)
     }
 
     @Test("a removal that has begun is not refused, and the next leader completes it unasked")

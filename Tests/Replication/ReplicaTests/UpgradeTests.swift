@@ -3,7 +3,11 @@ import Journal
 import Raft
 import Replica
 import Testing
-import Verification
+@testable import Verification
+
+extension Release {
+    fileprivate static let old = Release(level: .eight, major: 0, minor: 8, patch: 0)
+}
 
 @Suite("a level is activated only where every member supports it")
 struct UpgradeTests {
@@ -43,41 +47,18 @@ struct UpgradeTests {
         cluster.with(node) { $0.finishUpgrade(context: 1000, at: cluster.now) }
     }
 
-    @Test("the first release is sent neither details nor a transfer request")
+    @Test("details and a transfer request reach the other nodes")
     func operatorMessages() throws {
-        let releases = Releases([.current, .current, .first])
-        let cluster = try cluster(releases)
-        cluster.intercept = { _, to, message in
-            switch message {
-            case .details, .transferWanted: #expect(releases.of[to] == .current)
-            default: break
-            }
-            return message
-        }
+        let cluster = try cluster(Releases([.current, .current, .current]))
         let details = NodeDetails(intake: IntakeDepth(records: 2), certificates: [])
-        func share(from sender: Int, heardAt node: Int) -> NodeDetails? {
-            cluster.with(sender) { $0.share(details) }
-            cluster.run(for: .milliseconds(100))
-            let peers = cluster.look(node) { $0.peerStates }
-            return peers?.first { $0.node == cluster.members[sender].id }?.details
-        }
-        func request(_ target: Int, at node: Int) -> Bool? {
-            let (id, now) = (cluster.members[target].id, cluster.now)
-            defer { cluster.run(for: .seconds(1)) }
-            return cluster.with(node) { $0.requestTransfer(to: id, at: now) }
-        }
-        #expect(share(from: 0, heardAt: 1) == details)
-        #expect(share(from: 0, heardAt: 2) == nil)
         try cluster.elect(0)
+        cluster.with(0) { $0.broadcast(.details(details)) }
         cluster.run(for: .seconds(1))
-        #expect(request(2, at: 1) == true)
+        #expect(cluster.look(1) { $0.peerStates.map(\.details) } == [details, nil])
+        let (target, now) = (cluster.members[2].id, cluster.now)
+        #expect(cluster.with(1) { $0.requestTransfer(to: target, at: now) } == true)
+        cluster.run(for: .seconds(1))
         #expect(cluster.leader == 2)
-        #expect(request(0, at: 1) == false)
-        #expect(cluster.leader == 2)
-
-        try restart(0, as: .first, releases, cluster)
-        #expect(share(from: 1, heardAt: 0) == nil)
-        #expect(cluster.look(1) { $0.peerStates.allSatisfy { $0.details == nil } } == true)
     }
 
     @Test("a transfer request of an earlier term moves nothing")
@@ -95,11 +76,11 @@ struct UpgradeTests {
 
     @Test("a cluster with an old release waits for the operator, and can roll back until then")
     func rolling() throws {
-        let releases = Releases([.current, .current, .first])
+        let releases = Releases([.current, .current, .old])
         let cluster = try cluster(releases)
         let blockers = try #require(finish(at: 0, cluster))
-        #expect(blockers.map(\.node) == [NodeID(3)] && blockers[0].release == .first)
-        for release in [Release.current, .first, .current] {
+        #expect(blockers.map(\.node) == [NodeID(3)] && blockers[0].release == .old)
+        for release in [Release.current, .old, .current] {
             try restart(2, as: release, releases, cluster)
             #expect(levels(cluster) == [.one, .one, .one])
         }
@@ -108,8 +89,8 @@ struct UpgradeTests {
         cluster.run(for: .seconds(1))
         #expect(cluster.completions[1000]?.result == .applied(.noted))
         #expect(levels(cluster) == [.newest, .newest, .newest])
-        #expect(throws: JournalError.unsupportedVersion(file: "IDENTITY", found: 9, supported: 1)) {
-            try restart(2, as: .first, releases, cluster)
+        #expect(throws: JournalError.unsupportedVersion(file: "IDENTITY", found: 9, supported: 8)) {
+            try restart(2, as: .old, releases, cluster)
         }
     }
 
@@ -118,7 +99,7 @@ struct UpgradeTests {
         arguments: [false, true]
     )
     func staleAnnouncement(needsSnapshot: Bool) throws {
-        let releases = Releases([.current, .current, .first])
+        let releases = Releases([.current, .current, .old])
         let cluster = try cluster(releases, keepsLittleLog: needsSnapshot)
         try restart(2, as: .current, releases, cluster)
         try cluster.elect(0)
@@ -130,7 +111,7 @@ struct UpgradeTests {
             try cluster.open("va_\(number)", at: 0)
             cluster.run(for: .milliseconds(50))
         }
-        releases.of[2] = .first
+        releases.of[2] = .old
         try cluster.start(2)
         cluster.heal()
         cluster.run(for: .seconds(3))
@@ -146,12 +127,12 @@ struct UpgradeTests {
             cluster.notices.contains { if case .installed = $0.notice { true } else { false } }
                 == needsSnapshot
         )
-        #expect(throws: JournalError.self) { try restart(2, as: .first, releases, cluster) }
+        #expect(throws: JournalError.self) { try restart(2, as: .old, releases, cluster) }
     }
 
     @Test("a command of a level that is not active moves nothing, as at level 1")
     func gate() throws {
-        let cluster = try cluster(Releases([.current, .current, .first]))
+        let cluster = try cluster(Releases([.current, .current, .old]))
         guard case .open(var open) = Example.open("va_1") else { return }
         var flow = Example.flow
         (open.level, flow.call) = (.one, nil)

@@ -103,7 +103,7 @@ extension Problem {
         Problem(
             .memberUnreachable,
             "node \(node.number) of this cluster does not answer at that peer address (\(reason)); "
-                + "check the address, and start it there (a new node with --join) on a release that supports level 2"
+                + "check the address, and start it there (a new node with --join)"
         )
     }
 

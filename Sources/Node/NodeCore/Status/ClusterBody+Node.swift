@@ -157,7 +157,7 @@ extension ClusterBody {
 extension ClusterBody.Node {
     mutating func add(_ vitals: NodeVitals) {
         isCaughtUp = vitals.isCaughtUp
-        reasonsNotToLead = vitals.preference?.reasons.filter(\.applies).map(\.name) ?? []
+        reasonsNotToLead = vitals.preference.reasons.filter(\.applies).map(\.name)
         slowSyncMilliseconds = vitals.isDiskSlow ? vitals.syncTime / 1_000_000 : nil
     }
 

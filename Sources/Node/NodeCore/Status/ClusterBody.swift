@@ -39,7 +39,7 @@ package struct ClusterBody: Hashable, Sendable {
         package var clockCorrectionMilliseconds: Int64?
         /// Entries of the log that are not on its disk, and should be; `nil` for the other nodes.
         package var missingEntries: UInt64?
-        /// `nil` for a peer that is unreachable or of an older release.
+        /// `nil` for a peer that is unreachable.
         package var isCaughtUp: Bool?
         /// Set only while its disk is slow.
         package var slowSyncMilliseconds: UInt64?

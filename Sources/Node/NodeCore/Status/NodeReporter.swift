@@ -81,7 +81,7 @@ package final class NodeReporter {
         nextReportAt = node.frontEnd.clocks.now.advanced(by: Self.interval)
         var shared = report(process, of: node, replica)
         shared.findings = Array(shared.findings.prefix(Self.maxSharedFindings))
-        replica.broadcast(.diagnostics(shared.bytes), fromLevel: .eight)
+        replica.broadcast(.diagnostics(shared.bytes))
         guard nextDiagnosisAt <= node.frontEnd.clocks.now else { return }
         _ = diagnose(ClusterBody(stateOf: node, replica, process), process, of: node, replica)
     }

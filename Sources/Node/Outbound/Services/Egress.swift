@@ -12,7 +12,6 @@ package struct Egress: Sendable {
     private static let conclusiveFailures = 5
 
     private var report: ServiceReport
-    private var reached = 0
     private var nextReportAt = Instant(nanoseconds: 0)
 
     package init(_ kind: ServiceReport.Kind) { report = ServiceReport(kind) }
@@ -21,11 +20,7 @@ package struct Egress: Sendable {
     package func asked(about name: String, _ replica: borrowing ReplicaNode, at now: Instant)
         -> Set<Reachability.Step>
     {
-        let steps = peers(replica, now).compactMap { peer -> Reachability.Step? in
-            if hasNames(peer, replica) { return peer.services[report.kind]?.findings[name]?.fault }
-            return counts(of: peer)?.unreachable ?? 0 > 0 ? .connection : nil
-        }
-        return Set(steps)
+        Set(peers(replica, now).compactMap { $0.services[report.kind]?.findings[name]?.fault })
     }
 
     /// For an unreachable service: the peers that are known to reach it, and whether others are still probing.
@@ -41,10 +36,6 @@ package struct Egress: Sendable {
         var reaching: [NodeID] = []
         var isComplete = true
         for peer in peers(replica, now) {
-            guard hasNames(peer, replica) else {
-                if counts(of: peer)?.reached ?? 0 > reached { reaching.append(peer.node) }
-                continue
-            }
             let finding =
                 peer.services[report.kind]?.findings[service.name] ?? ServiceReport.Finding()
             guard finding.fault == nil else { continue }
@@ -65,7 +56,7 @@ package struct Egress: Sendable {
     ) {
         var current = ServiceReport(report.kind)
         // Every node answers for the same names, so the leader's ranking can compare their counts.
-        for peer in peers(replica, now) where hasNames(peer, replica) {
+        for peer in peers(replica, now) {
             for (name, finding) in peer.services[report.kind]?.findings ?? [:] {
                 if let step = finding.fault {
                     current.findings[name, default: .init()].passes[step] = false
@@ -73,7 +64,7 @@ package struct Egress: Sendable {
             }
         }
         let lacking = current.findings.keys.count { name in !services.contains { $0.name == name } }
-        reached = 0
+        var reached = 0
         for (name, reachability) in services {
             let finding = reachability.finding(at: now)
             current.findings[name] = finding.fault != nil || !finding.passes.isEmpty ? finding : nil
@@ -89,7 +80,7 @@ package struct Egress: Sendable {
         guard current != report || nextReportAt <= now else { return }
         report = current
         nextReportAt = now.advanced(by: Self.reportInterval)
-        replica.broadcast(.services(current), fromLevel: .eight)
+        replica.broadcast(.services(current))
     }
 
     private func share(
@@ -101,7 +92,7 @@ package struct Egress: Sendable {
         switch report.kind {
         case .carriers: preference.carriers = counts
         case .receivers: preference.receivers = counts
-        case .checkers: return replica.share(checkers: counts)
+        case .checkers: return
         }
         replica.setLeaderPreference(preference, at: now)
     }
@@ -110,16 +101,4 @@ package struct Egress: Sendable {
         replica.peerStates.filter { replica.isReachable($0, at: now) }
     }
 
-    private func hasNames(_ peer: PeerState, _ replica: borrowing ReplicaNode) -> Bool {
-        peer.sharesServiceNames(with: replica.configuration.release)
-    }
-
-    /// An older release reports nothing else.
-    private func counts(of peer: PeerState) -> LeaderPreference.Services? {
-        switch report.kind {
-        case .carriers: peer.vitals?.preference?.carriers
-        case .receivers: peer.vitals?.preference?.receivers
-        case .checkers: peer.vitals?.checkers
-        }
-    }
 }

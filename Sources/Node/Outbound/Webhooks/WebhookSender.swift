@@ -61,7 +61,7 @@ package final class WebhookSender {
 
     package var announcements: [WebhookAnnouncement] {
         endpoints.map(\.settings).map {
-            WebhookAnnouncement(name: $0.stateName, states: $0.states, flows: $0.flows)
+            WebhookAnnouncement(name: $0.stateName, flows: $0.flows)
         }
     }
 

@@ -98,22 +98,12 @@ extension ReplicaNode {
     /// Tells a leaving node that its owner takes no more requests.
     package mutating func finishServing() { departure.finishServing() }
 
-    /// Whether a leaving node may exit; a leader of release 0.2 removes it only after that.
-    package var mayExit: Bool {
-        guard !isRemoved else { return true }
-        guard let rules = raft.leader.flatMap({ peers[$0]?.announcedLevel })?.rules else {
-            return false
-        }
-        return departure.isIdle && hasDrainedIntake && rules.changesMembers
-            && !rules.reportsDeparture
-    }
-
     /// Tells whichever node leads how far this one is, so that a new leader completes the removal too.
     mutating func driveDeparture(at now: Instant) {
         guard departure.isRequested, let leader = raft.leader else { return }
         if leader == node {
             if departure.isIdle { _ = transferLeadership(to: nil, at: now) }
-        } else if max(machine.level, peers[leader]?.announcedLevel ?? .one).rules.reportsDeparture {
+        } else {
             output.send(.leaving(isReady: departure.isIdle && hasDrainedIntake), to: leader)
         }
     }

@@ -8,44 +8,39 @@ package struct NodeVitals: Hashable, Sendable {
     /// Nanoseconds per sync of the log, as of its latest writes.
     package var syncTime: UInt64
     package var isCaughtUp: Bool
-    /// Both are `nil` for a release before 0.6.0; the timeout is in nanoseconds.
-    package var preference: LeaderPreference?
-    var electionTimeout: UInt64?
-    /// `nil` also for a node without checkers.
-    package var checkers: LeaderPreference.Services?
+    package var preference: LeaderPreference
+    /// In nanoseconds.
+    var electionTimeout: UInt64
 
     package var isDiskSlow: Bool { syncTime >= Self.slowSync }
 }
 
-/// Like a `Release`, they travel as round trips to nodes that do not exist, which every release ignores.
+/// Like a `Release`, they travel as round trips to nodes that do not exist.
 extension NodeVitals {
     private static let syncItem = NodeID(.max - 1)
     private static let caughtUpItem = NodeID(.max - 2)
     private static let preferenceItem = NodeID(.max - 3)
     private static let timeoutItem = NodeID(.max - 4)
-    private static let checkersItem = NodeID(.max - 5)
 
     var reportItems: [RoundTripReport.Item] {
         let microseconds = UInt32(clamping: max(1, syncTime / 1000))
-        let timeout = electionTimeout.map { UInt32(clamping: $0 / 1000) }
-        let checkers = checkers.map {
-            [RoundTripReport.Item(node: Self.checkersItem, roundTrip: $0.packed, silence: .max)]
-        }
+        let timeout = UInt32(clamping: electionTimeout / 1000)
         return [
             .init(node: Self.syncItem, roundTrip: microseconds, silence: .max),
             .init(node: Self.caughtUpItem, roundTrip: isCaughtUp ? 1 : nil, silence: .max),
-            .init(node: Self.preferenceItem, roundTrip: preference?.packed, silence: .max),
+            .init(node: Self.preferenceItem, roundTrip: preference.packed, silence: .max),
             .init(node: Self.timeoutItem, roundTrip: timeout, silence: .max),
-        ] + (checkers ?? [])
+        ]
     }
 
-    /// Fails for a release that does not report them.
     init?(reportedIn report: RoundTripReport) {
-        guard let microseconds = report[Self.syncItem]?.roundTrip else { return nil }
+        guard let microseconds = report[Self.syncItem]?.roundTrip,
+            let packed = report[Self.preferenceItem]?.roundTrip,
+            let timeout = report[Self.timeoutItem]?.roundTrip
+        else { return nil }
         syncTime = UInt64(microseconds) * 1000
         isCaughtUp = report[Self.caughtUpItem]?.roundTrip != nil
-        preference = report[Self.preferenceItem]?.roundTrip.map(LeaderPreference.init(packed:))
-        electionTimeout = report[Self.timeoutItem]?.roundTrip.map { UInt64($0) * 1000 }
-        checkers = report[Self.checkersItem]?.roundTrip.map(LeaderPreference.Services.init(packed:))
+        preference = LeaderPreference(packed: packed)
+        electionTimeout = UInt64(timeout) * 1000
     }
 }

@@ -16,8 +16,6 @@ struct PeerSet {
     private var nextPingAt: Instant
     /// This node's condition as of the last round of pings.
     private var toldCondition: NodeCondition?
-    /// What each round of pings says of this node's checkers.
-    var ownCheckers: LeaderPreference.Services?
 
     init(_ raft: borrowing RaftNode, at now: Instant) {
         nextPingAt = now
@@ -63,7 +61,6 @@ struct PeerSet {
     mutating func connect(_ node: NodeID, at now: Instant) -> Bool {
         guard let i = index(of: node) else { return false }
         all[i].isConnected = true
-        all[i].connectedAt = now
         all[i].hasAnnouncedWebhooks = false
         all[i].lastHeardAt = now
         return true
@@ -134,8 +131,6 @@ struct PeerSet {
         all[i].report = report
         all[i].reportedAt = now
         all[i].reportWrittenAfter = all[i].answeredPingSentAt
-        // After a rollback nothing would refresh them.
-        if all[i].release?.level == .one { all[i].details = nil }
     }
 
     mutating func received(_ details: NodeDetails, from node: NodeID) {

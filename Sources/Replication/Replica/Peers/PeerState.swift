@@ -35,7 +35,6 @@ package struct PeerState: Hashable, Sendable {
     var answeredPingSentAt = Instant(nanoseconds: 0)
     /// `answeredPingSentAt` at the report's arrival; links keep their order, so the report is no older.
     var reportWrittenAfter = Instant(nanoseconds: 0)
-    var connectedAt = Instant(nanoseconds: 0)
     /// What it last said for operators, on this link or an earlier one.
     package var details: NodeDetails?
     /// Its last `PeerMessage.diagnostics` on this link.
@@ -50,11 +49,6 @@ package struct PeerState: Hashable, Sendable {
 
     /// Set while it is being removed.
     var departure: DepartureStage?
-
-    /// What it has announced since this link came up; an earlier announcement may be another process's.
-    var announcedLevel: FeatureLevel? {
-        isConnected && reportedAt >= connectedAt ? release?.level : nil
-    }
 
     /// Whether `webhooks` may be outdated; a link that is silent counts as lost.
     package func isSilentAboutWebhooks(at now: Instant) -> Bool {
@@ -78,7 +72,7 @@ package struct PeerState: Hashable, Sendable {
         hasFastDisk && delays.jitter < nanoseconds
     }
 
-    /// What it reports of itself; `preference` counts if its release reports none.
+    /// What it reports of itself; `preference` counts until its first report.
     func asVoter(assuming preference: LeaderPreference) -> LeaderRanking.Voter {
         var voter = LeaderRanking.Voter(node)
         let vitals = vitals
@@ -86,14 +80,6 @@ package struct PeerState: Hashable, Sendable {
         voter.preference = vitals?.preference ?? preference
         voter.hasSlowDisk = vitals?.isDiskSlow == true
         return voter
-    }
-
-    var understandsLevelTwo: Bool { announcedLevel ?? .one >= .two }
-    var understandsLevelEight: Bool { announcedLevel ?? .one >= .eight }
-
-    /// Whether it and a node of this release tell each other the names of failing services.
-    package func sharesServiceNames(with own: Release) -> Bool {
-        min(release?.level ?? .one, own.level) >= .eight
     }
 
     /// A peer heard from within this time counts as reachable.

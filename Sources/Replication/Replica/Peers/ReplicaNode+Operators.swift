@@ -1,5 +1,4 @@
 package import Raft
-package import Verification
 
 /// What one node has heard of another.
 package struct LinkView: Hashable, Sendable {
@@ -25,34 +24,23 @@ extension ReplicaNode {
         return LinkView(isUp: item.isHeard, roundTrip: item.isHeard ? roundTrip : nil)
     }
 
-    /// Sends this node's details to the peers that understand them.
-    package mutating func share(_ details: NodeDetails) {
-        for peer in peers.all where peer.understandsLevelTwo {
-            output.send(.details(details), to: peer.node)
-        }
-    }
-
     /// Announces this node's webhooks, so that whichever node leads registers them and keeps their flows' items.
     package mutating func share(webhooks: [WebhookAnnouncement]) {
         configuration.state.add(webhooks: webhooks.map(\.name))
-        broadcast(.webhooks(webhooks), fromLevel: .eight)
+        broadcast(.webhooks(webhooks))
     }
 
-    /// An older node would close the link for a message that it does not know.
-    package mutating func broadcast(_ message: PeerMessage, fromLevel level: FeatureLevel) {
-        guard configuration.release.level >= level else { return }
-        for peer in peers.all where peer.announcedLevel ?? .one >= level {
-            output.send(message, to: peer.node)
-        }
+    package mutating func broadcast(_ message: PeerMessage) {
+        for peer in peers.connected { output.send(message, to: peer) }
     }
 
     /// Asks the leader to transfer leadership; the only reply is a change of leader.
     ///
-    /// - Returns: false if no leader is reachable, or its release does not know the request.
+    /// - Returns: false if no leader is reachable.
     package mutating func requestTransfer(to target: NodeID, at now: Instant) -> Bool {
-        guard let leader = raft.leader, let peer = peers[leader], peer.isReachable(at: now),
-            peer.understandsLevelTwo
-        else { return false }
+        guard let leader = raft.leader, peers[leader]?.isReachable(at: now) == true else {
+            return false
+        }
         output.send(.transferWanted(to: target, term: raft.currentTerm), to: leader)
         return true
     }

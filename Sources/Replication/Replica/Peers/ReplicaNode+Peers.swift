@@ -25,13 +25,8 @@ extension ReplicaNode {
             syncTime: diskWatch.syncs.syncTime,
             isCaughtUp: lag(at: now) == .caughtUp,
             preference: leaderPreference,
-            electionTimeout: raft.timing.electionTimeout,
-            checkers: peers.ownCheckers
+            electionTimeout: raft.timing.electionTimeout
         )
-    }
-
-    package mutating func share(checkers: LeaderPreference.Services) {
-        peers.ownCheckers = checkers.configured > 0 ? checkers : nil
     }
 
     /// Whether a peer has been heard from lately.
@@ -53,9 +48,7 @@ extension ReplicaNode {
         }
         output.send(.ping(sentAt: now, status), to: peer)
         // Before the members, so that a new cluster's first leader knows every release.
-        if configuration.release.level > .one {
-            output.send(.roundTrips(roundTripReport(at: now)), to: peer)
-        }
+        output.send(.roundTrips(roundTripReport(at: now)), to: peer)
         sendMembers(to: peer)
     }
 
@@ -120,11 +113,10 @@ extension ReplicaNode {
             )
         case .roundTrips(let report):
             peers.received(report, from: peer, timeout: timeout, at: now)
-            if Release(announcedIn: report).level < configuration.release.level {
-                activation.leaveToOperator()
-            }
+            let announced = Release(announcedIn: report)?.level ?? .initial
+            if announced < configuration.release.level { activation.leaveToOperator() }
             raft.founding.writesRestoreEntry = peers.all.allSatisfy {
-                $0.release?.level.rules.knowsRestores != false
+                $0.release?.level ?? .floor >= .floor
             }
         case .activationWanted(let level):
             if level == configuration.release.level, raft.role == .leader {

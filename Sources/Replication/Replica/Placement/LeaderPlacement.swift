@@ -83,7 +83,7 @@ struct LeaderPlacement {
         let links = facts.links
         let isOutranked = links.peers.all.contains {
             $0.isVoter
-                && $0.asVoter(assuming: own.preference.assumedOfOlderPeer).isPreferred(to: own)
+                && $0.asVoter(assuming: own.preference).isPreferred(to: own)
                 && $0.isReachable(at: links.now) && links.hearsMajority($0.node)
         }
         watch.observe(isOutranked: isOutranked, at: links.now)
@@ -142,12 +142,10 @@ struct LeaderPlacement {
         let own = facts.own
         let links = facts.links
         guard watch.isTransferDue(at: links.now), Self.canTransfer(raft) else { return nil }
-        let better = links.successors(of: own, raft, journal).voters.filter {
+        let better = links.successors(of: own, raft, journal).voters.first {
             $0.isPreferred(to: own) && links.hearsMajority($0.node)
         }
-        // A node of an older release may share this one's fault, and would never give way.
-        let reporting = better.first { links.peers[$0.node]?.vitals?.preference != nil }
-        guard let target = (reporting ?? better.first)?.node else { return nil }
+        guard let target = better?.node else { return nil }
         watch.transferred(at: links.now)
         return Move(target: target, notice: .givesWay(target, own.preference))
     }

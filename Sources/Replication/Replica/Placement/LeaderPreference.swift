@@ -38,14 +38,6 @@ package struct LeaderPreference: Hashable, Sendable {
     var rank: Int { (isStopping ? 1 << 24 : 0) | servicesRank | (isOptedOut ? 1 : 0) }
     private var servicesRank: Int { carriers.rank << 16 | receivers.rank << 8 }
 
-    /// What this node assumes of a peer whose release reports none: it is worth a try only if no phone rings here.
-    var assumedOfOlderPeer: LeaderPreference {
-        var assumed = LeaderPreference()
-        assumed.carriers = Services(reached: max(1, carriers.reached), of: carriers.configured)
-        assumed.receivers = receivers
-        return assumed
-    }
-
     /// Each reason by its name in the API.
     package var reasons: [(name: String, applies: Bool)] {
         [

@@ -97,7 +97,7 @@ struct VoterSurvey {
         let voters = nodes.map { node in
             var voter = own
             if let peer = peers.first(where: { $0.node == node }) {
-                voter = peer.asVoter(assuming: own.preference.assumedOfOlderPeer)
+                voter = peer.asVoter(assuming: own.preference)
                 voter.unheardVoters = nodes.count { $0 != node && !peer.hears($0, at: now) }
             }
             measure(&voter)

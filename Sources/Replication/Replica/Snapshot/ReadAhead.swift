@@ -27,14 +27,14 @@ struct ReadAhead {
     mutating func requests(
         for rest: Range<Int>,
         of file: String,
-        over link: SnapshotInstaller.Link,
+        bytes: Int,
         at now: Instant
     ) -> [Range<Int>] {
         if file != self.file || chunks.first?.range.lowerBound != rest.lowerBound { chunks = [] }
         self.file = file
-        let size = link.pipelines ? link.bytes / Self.minChunks : link.bytes
-        let free = (link.pipelines ? window.chunks : 1) - chunks.count { $0.bytes == nil }
-        let room = (link.pipelines ? Self.maxChunks : Self.minChunks) - chunks.count
+        let size = bytes / Self.minChunks
+        let free = window.chunks - chunks.count { $0.bytes == nil }
+        let room = Self.maxChunks - chunks.count
         let starts = stride(
             from: chunks.last?.range.upperBound ?? rest.lowerBound,
             to: rest.upperBound,

@@ -40,15 +40,15 @@ extension ReplicaNode {
         for step in steps {
             switch step {
             case .requestChunk(let source):
-                let link = SnapshotInstaller.Link(
-                    bytes: min(
-                        peers.chunkSize(from: source, at: now),
-                        configuration.maxSnapshotRequestBytes
-                    ),
-                    pipelines: peers[source]?.understandsLevelEight == true
+                let bytes = min(
+                    peers.chunkSize(from: source, at: now),
+                    configuration.maxSnapshotRequestBytes
                 )
                 let facts = installFacts(at: now)
-                perform(installer.request(over: link, leader: raft.leader, facts, at: now), at: now)
+                perform(
+                    installer.request(bytes: bytes, leader: raft.leader, facts, at: now),
+                    at: now
+                )
             case .send(let message, let peer): output.send(.pull(message), to: peer)
             case .manifestReceived(let manifest, let source):
                 let next = installer.begin(

@@ -31,13 +31,6 @@ struct SnapshotInstaller: ~Copyable {
         var hasState: Bool
     }
 
-    struct Link {
-        /// What may always be in flight.
-        let bytes: Int
-        /// A release before 0.8.0 drops a request while it reads for another.
-        let pipelines: Bool
-    }
-
     private static let maxUnanswered = 10
     /// More than the flows, runs and terms of any cluster take.
     private static let maxManifestBytes = 64 * 1024 * 1024
@@ -109,18 +102,19 @@ struct SnapshotInstaller: ~Copyable {
         return [.requestChunk(from: download.source)]
     }
 
-    mutating func request(over link: Link, leader: NodeID?, _ facts: Facts, at now: Instant)
+    /// `bytes` may always be in flight.
+    mutating func request(bytes: Int, leader: NodeID?, _ facts: Facts, at now: Instant)
         -> [Action]
     {
         guard case .run = download?.phase else {
-            return requestManifest(bytes: link.bytes, leader: leader, at: now)
+            return requestManifest(bytes: bytes, leader: leader, at: now)
         }
         let actions = writeArrivedChunks(facts, at: now)
         if case .abandon = actions.last { return actions }
-        return actions + requestChunks(over: link, at: now)
+        return actions + requestChunks(bytes: bytes, at: now)
     }
 
-    private mutating func requestChunks(over link: Link, at now: Instant) -> [Action] {
+    private mutating func requestChunks(bytes: Int, at now: Instant) -> [Action] {
         guard var job = download, case .run(let at, let offset) = job.phase else { return [] }
         if job.wanted != nil, job.ahead.isWaiting,
             job.askedAt.advanced(by: ReplicaNode.pullPatience) <= now
@@ -132,7 +126,12 @@ struct SnapshotInstaller: ~Copyable {
             job.ahead = ReadAhead()
         }
         let run = job.theirs[at]
-        let ranges = job.ahead.requests(for: offset..<run.bytes, of: run.file, over: link, at: now)
+        let ranges = job.ahead.requests(
+            for: offset..<run.bytes,
+            of: run.file,
+            bytes: bytes,
+            at: now
+        )
         if !ranges.isEmpty { job.askedAt = now }
         download = job
         return ranges.map {

@@ -8,8 +8,6 @@ package struct Release: Hashable, Sendable {
     /// Major × 1,000,000 + minor × 1,000 + patch.
     private var number: UInt32
 
-    /// The release that announces nothing.
-    package static let first = Release(level: .one, major: 0, minor: 1, patch: 0)
     package static let current = Release(level: .newest, major: 0, minor: 10, patch: 0)
 
     package init(level: FeatureLevel, major: UInt32, minor: UInt32, patch: UInt32) {
@@ -20,24 +18,23 @@ package struct Release: Hashable, Sendable {
     package var version: String { "\(number / 1_000_000).\(number / 1000 % 1000).\(number % 1000)" }
 }
 
-/// Level 1 closes a connection at any unknown message, but ignores round trips to nodes that do not exist. So a node
-/// announces its release as two of those.
+/// A node announces its release as two round trips to nodes that do not exist.
 extension Release {
     private static let levelItem = NodeID(0)
     private static let versionItem = NodeID(.max)
 
     var announcement: [RoundTripReport.Item] {
-        guard level > .one else { return [] }
-        return [
+        [
             .init(node: Release.levelItem, roundTrip: UInt32(level.number), silence: .max),
             .init(node: Release.versionItem, roundTrip: number, silence: .max),
         ]
     }
 
-    init(announcedIn report: RoundTripReport) {
-        self = .first
-        guard let announced = report[Release.levelItem]?.roundTrip else { return }
-        level = FeatureLevel(UInt8(clamping: announced))
-        number = report[Release.versionItem]?.roundTrip ?? 0
+    init?(announcedIn report: RoundTripReport) {
+        guard let announced = report[Release.levelItem]?.roundTrip,
+            let number = report[Release.versionItem]?.roundTrip
+        else { return nil }
+        self.level = FeatureLevel(UInt8(clamping: announced))
+        self.number = number
     }
 }

@@ -23,11 +23,11 @@ package enum PeerMessage: Hashable, Sendable {
     case roundTrips(RoundTripReport)
     /// Asks the leader to activate a level; sent only to a node that has announced it.
     case activationWanted(FeatureLevel)
-    /// For operators; sent only to a node that has announced level 2.
+    /// For operators.
     indirect case details(NodeDetails)
-    /// Asks the leader of a term to transfer leadership; sent only to a node that has announced level 2.
+    /// Asks the leader of a term to transfer leadership.
     case transferWanted(to: NodeID, term: Term)
-    /// Asks for a cosignature of the feed's tree at this size; needs level 2.
+    /// Asks for a cosignature of the feed's tree at this size.
     case cosignRequest(size: UInt64)
     /// The reply: the key's ID, the time and the signature.
     case cosignature([UInt8])
@@ -35,13 +35,12 @@ package enum PeerMessage: Hashable, Sendable {
     case membership(Membership)
     /// The leader is about to remove the receiver, which should finish its requests and its intake.
     case stopForRemoval(term: Term)
-    /// The sender was told to stop, and can be removed if it `isReady`; sent only to a node that supports level 3.
+    /// The sender was told to stop, and can be removed if it `isReady`.
     case leaving(isReady: Bool)
-    /// The sender's; sent only to a node that has announced level 8.
+    /// The sender's.
     case webhooks([WebhookAnnouncement])
-    /// Sent only to a node that has announced level 8.
     case services(ServiceReport)
-    /// For operators, in the server's own format; sent only to a node that has announced level 8.
+    /// For operators, in the server's own format.
     case diagnostics([UInt8])
     /// What one node fetches from another.
     indirect case pull(PullMessage)
@@ -169,7 +168,7 @@ package struct Hello: Hashable, Sendable {
     package var incarnation: UInt64
     /// Its data directory; `nil` only where nobody asks (in tests).
     package var identity: PeerIdentity?
-    /// The sender only asks who listens at this address; it gives no identity, and needs level 2.
+    /// The sender only asks who listens at this address; it gives no identity.
     package var isProbe = false
     package init(
         cluster: String,

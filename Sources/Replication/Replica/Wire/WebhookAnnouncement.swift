@@ -3,26 +3,22 @@ import Text
 package import Verification
 
 /// What one node's settings say of a webhook.
-///
-/// This release reads the name and the flows. During an upgrade, a leader of release 0.8.0 also reads the states: it
-/// drops an outcome that it has postponed for a peer as soon as that peer no longer lists it.
 package struct WebhookAnnouncement: Hashable, Sendable {
     private static let maxNameBytes = 256
 
     /// That of the webhook's replicated state.
     package let name: String
-    private let states: Set<AttemptState>
     package let flows: FlowFilter
 
-    package init(name: String, states: Set<AttemptState>, flows: FlowFilter) {
+    package init(name: String, flows: FlowFilter) {
         self.name = name
-        self.states = states
         self.flows = flows
     }
 
     func encode(into out: inout [UInt8]) {
         out.append(block: Array(name.utf8))
-        for state in AttemptState.allCases { out.append(flag: states.contains(state)) }
+        // The wire format has a flag for each state, which nobody reads.
+        for _ in AttemptState.allCases { out.append(flag: true) }
         out.append(flag: flows.isLimited)
         guard let names = flows.names else { return }
         out.append(littleEndian: UInt32(names.count))
@@ -31,11 +27,7 @@ package struct WebhookAnnouncement: Hashable, Sendable {
 
     init(from reader: inout ByteReader) throws(WireError) {
         name = try Self.name(from: &reader)
-        var states: Set<AttemptState> = []
-        for state in AttemptState.allCases {
-            if try reader.bool() { states.insert(state) }
-        }
-        self.states = states
+        for _ in AttemptState.allCases { _ = try reader.bool() }
         flows = try reader.bool() ? try Self.flows(from: &reader) : .all
     }
 

@@ -194,9 +194,8 @@ final class NodeLoop {
         peers.connectDueLinks()
         takePeerEvents()
         if node.nextSweepAt <= now {
-            replica.share(
-                NodeDetails(intake: replica.intakeDepth(wall: wall), certificates: certificates)
-            )
+            let intake = replica.intakeDepth(wall: wall)
+            replica.broadcast(.details(NodeDetails(intake: intake, certificates: certificates)))
             if node.reporter.isDue(at: now) {
                 node.reporter.share(processFacts, of: node, &replica)
             }

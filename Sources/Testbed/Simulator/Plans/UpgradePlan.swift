@@ -9,6 +9,14 @@ struct UpgradePlan: Sendable {
         var release: Release
     }
 
+    /// The release with the level before the newest.
+    static let previous = Release(
+        level: FeatureLevel(FeatureLevel.newest.number - 1),
+        major: 0,
+        minor: 0,
+        patch: 1
+    )
+
     /// What all nodes start with.
     private(set) var first = Release.current
     /// In the order of time; the last one of each node is to the current release.
@@ -26,7 +34,7 @@ struct UpgradePlan: Sendable {
         // A new cluster needs an operator too, if its founders restart before they have activated the level.
         finishAt = end
         switch random.below(100) as UInt64 {
-        case ..<45 where seed.isMultiple(of: 2): first = .first
+        case ..<45 where seed.isMultiple(of: 2): first = Release(level: .one, major: 0, minor: 1, patch: 0)
         case ..<45: first = Release(level: .two, major: 0, minor: 2, patch: 0)
         case ..<60 where seed.isMultiple(of: 2):
             first = Release(level: .four, major: 0, minor: 4, patch: 0)

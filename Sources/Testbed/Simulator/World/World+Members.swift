@@ -87,7 +87,7 @@ extension World {
             memberOperator.random.chance(percent: 20)
         else { return }
         process.replica.finishServing()
-        guard process.replica.mayExit else { return }
+        guard process.replica.isRemoved else { return }
         // It may be started again, as by a supervisor.
         kill(host.number)
         restartLater(host, after: memberOperator.random.below(10 * WorldPlan.second))

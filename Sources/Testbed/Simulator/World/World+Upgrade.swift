@@ -75,7 +75,7 @@ extension World {
         var disk = host.disk
         disk.clearFaults()
         var old = process.replica.configuration
-        old.release = plan.upgrade.first == .current ? .first : plan.upgrade.first
+        old.release = UpgradePlan.previous
         do throws(JournalError) {
             _ = try ReplicaNode(recovering: &disk, configuration: old, at: startInstant)
         } catch {

@@ -24,7 +24,7 @@ extension VirtualTraffic {
                 (
                     "unreachable checker",
                     node.process.replica.peerStates.contains {
-                        $0.vitals?.checkers?.unreachable ?? 0 > 0
+                        $0.services[.checkers]?.findings.values.contains { $0.fault != nil } == true
                     }
                 ),
             ]

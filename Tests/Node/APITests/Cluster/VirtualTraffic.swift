@@ -51,11 +51,9 @@ final class VirtualTraffic {
         carriers: Int = 1,
         callsPerSecond: Int = 50,
         dialing: String = "max_calls_per_hour: 100000,",
-        maxInFlight: Int? = nil,
-        olderNodes: [Int] = []
+        maxInFlight: Int? = nil
     ) throws {
         (self.kinds, cluster) = (kinds, try VirtualCluster(nodes: 3, timers: ""))
-        if !olderNodes.isEmpty { cluster.supportedLevel = .seven }
         if kinds.contains(.carrier) {
             let all = (0..<carriers).map { _ in cluster.carrier(nil) }
             for carrier in all { carrier.handle = { [unowned self] in ring($0) } }
@@ -74,11 +72,6 @@ final class VirtualTraffic {
             flows:
                 "bulk: { kind: 'code' }, played: { kind: 'code', \(kinds.contains(.checker) ? "checker: 'bank'" : "") }"
         )
-        cluster.supportedLevel = .newest
-        for node in cluster.numbers where !olderNodes.isEmpty && !olderNodes.contains(node) {
-            try cluster.start(node)
-            try cluster.awaitReady()
-        }
         try wait(seconds: 2)
     }
 
