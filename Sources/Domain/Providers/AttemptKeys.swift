@@ -50,7 +50,7 @@ package struct AttemptKeys: Sendable {
         of attempt: AttemptID,
         in flow: FlowDefinition?
     ) -> String {
-        if let flow, flow.rules.reservesFirstKey {
+        if let flow, flow.reservesFirstKey {
             let forms = draws(length, for: call, of: attempt)
             return forms[forms[0].agentKeys >> flow.agentDigit & 1 == 1 ? 0 : 1].digits
         }
@@ -135,18 +135,22 @@ package struct AttemptKeys: Sendable {
         AESGCM.seal(Array(code.utf8), oneTimeKey: oneTimeKey(for: "code", of: attempt, salt))
     }
 
-    package func destination(_ callee: Callee, of attempt: AttemptID, _ salt: Salt, _ rules: Rules)
+    package func destination(
+        _ callee: Callee,
+        of attempt: AttemptID,
+        _ salt: Salt,
+        in flow: FlowDefinition
+    )
         -> Destination
     {
-        let number = rules.hasCallees ? callee.phone : callee.number
+        let number = flow.hasCanonicalNumbers ? callee.phone : callee.number
         return Destination(
             digest: Array(key.authenticate(Array("phone number \(number)".utf8)).prefix(16)),
             sealed: AESGCM.seal(
                 Array(callee.text.utf8),
                 oneTimeKey: oneTimeKey(for: "number", of: attempt, salt)
             ),
-            callingCode: rules.explainsOutcomes
-                ? UInt16(clamping: E164.split(callee.number).code) : 0
+            callingCode: UInt16(clamping: E164.split(callee.number).code)
         )
     }
 

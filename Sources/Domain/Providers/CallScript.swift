@@ -33,8 +33,6 @@ package struct CallScript: Sendable {
     }
 
     var verbs: [Verb] = []
-    /// The attempt's; a document of an older level keeps the bytes that its release gave it.
-    package var level = FeatureLevel.newest
     var call = ""
     var attempt: AttemptID?
     /// What became of this call, for a platform that returns it: the attempt's state, `turned_away` or `error`.

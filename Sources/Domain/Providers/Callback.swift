@@ -29,8 +29,6 @@ package struct NormalizedCallback: Sendable {
     package var wantsDocument: Bool
     /// How many documents in a row got no digits back before this one was asked for.
     package var pollNumber: UInt32
-    /// The level by whose rules the request was read.
-    package var level = FeatureLevel.one
     package var shape: DigitsShape?
     package var answeredBy: AnsweredBy?
     /// Tells the callback's key from that of the plain event.

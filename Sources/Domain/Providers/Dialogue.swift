@@ -48,7 +48,7 @@ package struct Dialogue {
         guard received.wantsDocument else {
             return interruptsMachine(answer)
                 ? provider.render(CallScript([.hangup], call: received.call))
-                : provider.acknowledgement(at: flow.level)
+                : provider.render(CallScript())
         }
         // After a fallback or a hold, the call may have left the first delivery's node for good reason.
         let hasMoved = received.isLastResort || received.hold != nil
@@ -66,9 +66,6 @@ package struct Dialogue {
                 ((answer.prompt ?? closingPrompt(answer.state)).map { say($0) } ?? []) + [.hangup]
         case .redirect(let url):
             verbs = answer.prompt.map { say($0) + [.leave(url)] } ?? [.leave(url)]
-        case .wait(let seconds) where !flow.rules.holdsPolls:
-            // Said once, not before each pause.
-            verbs = (poll == 0 ? say(.first) : []) + [.pause(seconds: seconds), again]
         case .wait(let seconds):
             // The call waits in a held poll, since it could not be told of the outcome during a pause.
             let interval =
@@ -82,12 +79,11 @@ package struct Dialogue {
         where answer.offersAgent && poll >= Self.maxSilentPolls && received.event != .agent:
             // A poll is only a read, and the transfer has to be in the timeline.
             verbs = [.next(url(links, [(StepQuery.agent, "1")]))]
-        case .gather where countsSilence && poll > Self.maxSilentPolls:
+        case .gather where poll > Self.maxSilentPolls:
             verbs = say(.goodbye) + [.hangup]
         case .gather(let length, _, let step):
             guard let asking = ask(for: length, at: step, answer, links) else { return apology() }
-            let goesOn = poll < Self.maxSilentPolls || flow.rules.countsEverySilence
-            verbs = asking + [goesOn ? again : .hangup]
+            verbs = asking + [again]
         }
         let result =
             switch answer.prompt {
@@ -132,7 +128,7 @@ package struct Dialogue {
         var verbs = code.map { readOut($0, as: prompt) } ?? [.say(prompt)]
         // The request is heard before every entry.
         if flow.hasFullPrompt, prompt != speech(.first) { verbs += say(.first) }
-        let instructions: Prompt = code != nil && flow.rules.revisesPrompts ? .replay : .entry
+        let instructions: Prompt = code != nil ? .replay : .entry
         gather.prompt =
             flow.speech(instructions).text.isEmpty ? nil : speech(instructions, drawn: drawn)
         return verbs + [.gather(gather)]
@@ -157,7 +153,8 @@ package struct Dialogue {
 
     private func gatherQuery(step: UInt32) -> [(String, String)] {
         var query = [("step", "\(step)")]
-        if traits.postsSilence || countsSilence && received.pollNumber > 0 {
+        // The count of silences, so that an empty or unreadable entry cannot reset it.
+        if traits.postsSilence || received.pollNumber > 0 {
             query.append(("silent", nextPoll))
         }
         if flow.checker != nil {
@@ -167,7 +164,6 @@ package struct Dialogue {
     }
 
     private func pause(before answer: Answer) -> CallScript.Verb? {
-        guard flow.rules.pausesBeforePrompts else { return nil }
         switch (received.event, answer.prompt) {
         // Networks lose the first audio after the answer, and with it the start of an amount.
         case (.answered, .first) where !variables.isEmpty && flow.speech(.first).text.contains("{"):
@@ -175,7 +171,7 @@ package struct Dialogue {
             return .pause(seconds: hasGreeting ? 1 : 2)
         case (.answered, .first) where answer.followsPickup: return .pause(seconds: 2)
         // An entry of full length has ended at once, and its caller may still be typing.
-        case (.digits, .incomplete) where flow.rules.pausesForEveryLoss:
+        case (.digits, .incomplete):
             guard case .gather(let length, _, _) = answer.next, !flow.needsPromptBeforeKey,
                 received.shape?.length ?? 0 >= length
             else { return nil }
@@ -190,7 +186,7 @@ package struct Dialogue {
 
     /// Whether the result of machine detection ends the call; other verbs would restart its prompt.
     private func interruptsMachine(_ answer: Answer) -> Bool {
-        guard traits.detectionInterrupts, flow.rules.endsDetectedMachines,
+        guard traits.detectionInterrupts,
             case .hangup = answer.next
         else { return false }
         return received.answeredBy == .machine && flow.call?.hangsUpOnMachine == true
@@ -204,15 +200,12 @@ package struct Dialogue {
         return .sendDigits(digits.replacing(",", with: "ww"))
     }
 
-    /// Whether a gather's URL carries the count of silences, so that empty or unreadable entries cannot reset it.
-    private var countsSilence: Bool { traits.postsSilence || flow.rules.countsEverySilence }
-
     /// Tells the next node how a held entry ended, which decides whether a lone fraud digit reports.
     ///
     /// A node that the call moves to can ask the caller again. The queued copy of the entry still reports, so a victim
     /// who hangs up on the way is heard.
     private func terminatorMark(isMoving: Bool) -> String? {
-        guard flow.rules.toleratesPauses, flow.fraudKey != nil else { return nil }
+        guard flow.fraudKey != nil else { return nil }
         return switch received.terminator {
         case .given: StepQuery.pound
         case .missing: isMoving ? StepQuery.timeout : nil
@@ -287,7 +280,6 @@ package struct Dialogue {
     ) -> Response {
         var script = CallScript(
             verbs: verbs,
-            level: flow.level,
             call: received.call,
             attempt: links.attempt,
             result: result,
@@ -371,7 +363,6 @@ package struct Dialogue {
             code: spelled(code),
             drawn: spelled(drawn)
         )
-        guard flow.rules.choosesListedVoices else { return speech }
         let choice = speech.voiceChoice(on: provider.name)
         (speech.language, speech.voice) = (choice.language, choice.voice)
         return speech
@@ -383,7 +374,7 @@ package struct Dialogue {
     private func url(_ links: Links, _ step: [(String, String)]) -> String {
         var query = step
         if traits.authentication == .tokenOnly
-            || traits.mayOmitCallID && flow.rules.helpsPlatformsRecover
+            || traits.mayOmitCallID
         {
             query.append((StepQuery.call, received.call))
         }
@@ -462,10 +453,7 @@ extension CallScript.Verb {
 extension Provider {
     /// The response to a callback that needs no next step, whatever becomes of it; nil for one that does.
     package func acknowledgement(of callback: NormalizedCallback) -> Response? {
-        callback.wantsDocument ? nil : acknowledgement(at: callback.level)
+        callback.wantsDocument ? nil : render(CallScript())
     }
 
-    fileprivate func acknowledgement(at level: FeatureLevel) -> Response {
-        level.rules.acknowledgesWithDocument ? render(CallScript()) : Response(status: 200)
-    }
 }

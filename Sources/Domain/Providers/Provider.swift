@@ -54,7 +54,7 @@ package struct ProviderTraits: Sendable {
     package var postsSilence = false
     /// Its status callbacks are told from its other requests by their sequence numbers alone.
     package var alwaysNumbersEvents = false
-    /// A request to a step's URL may lack the call's ID, so from level 3 the URL has it.
+    /// A request to a step's URL may lack the call's ID, so the URL has it.
     package var mayOmitCallID = false
     /// It may run the response to the result of machine detection.
     package var runsDetectionResponse = false
@@ -78,8 +78,6 @@ package struct CallbackContext: Sendable {
     package var origins: [PublicOrigin]
     package var keys: AttemptKeys
     package var now: WallTime
-    /// The attempt's, so that a request has the same key before and after an upgrade.
-    package var level: FeatureLevel
     /// `nil` while the attempt of a call at the fixed URL is not known.
     package var attempt: AttemptID?
     /// The path names no attempt.
@@ -87,20 +85,16 @@ package struct CallbackContext: Sendable {
     /// The request is read as if it had none.
     package var ignoresDigits = false
 
-    var rules: Rules { level.rules }
-
     package init(
         origins: [PublicOrigin],
         keys: AttemptKeys,
         now: WallTime,
-        level: FeatureLevel = .newest,
         attempt: AttemptID?,
         isAtFixedURL: Bool = false
     ) {
         self.origins = origins
         self.keys = keys
         self.now = now
-        self.level = level
         self.attempt = attempt
         self.isAtFixedURL = isAtFixedURL
     }

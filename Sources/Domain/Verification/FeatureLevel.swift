@@ -8,23 +8,23 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     package init(_ number: UInt8) { self.number = number }
 
     /// Release 0.1: every call of a verified attempt goes to the verified target.
-    package static let one = FeatureLevel(1)
+    static let one = FeatureLevel(1)
     /// Release 0.2: only the verified call does.
-    package static let two = FeatureLevel(2)
+    static let two = FeatureLevel(2)
     /// Release 0.3: a key counts only from the call that heard its prompt.
-    package static let three = FeatureLevel(3)
+    static let three = FeatureLevel(3)
     /// Release 0.4: a recording does not pass, and a person who follows the prompts does.
-    package static let four = FeatureLevel(4)
+    static let four = FeatureLevel(4)
     /// Release 0.5: the payer hears the right amount, and need not wait for silence.
-    package static let five = FeatureLevel(5)
+    static let five = FeatureLevel(5)
     /// Release 0.6: a wrong clock does no lasting harm.
-    package static let six = FeatureLevel(6)
+    static let six = FeatureLevel(6)
     /// Release 0.7: harm stays in proportion to its cause.
-    package static let seven = FeatureLevel(7)
+    static let seven = FeatureLevel(7)
     /// Release 0.8: nothing goes wrong in silence.
-    package static let eight = FeatureLevel(8)
+    static let eight = FeatureLevel(8)
     /// Release 0.9: whoever follows the manual is safe.
-    package static let nine = FeatureLevel(9)
+    static let nine = FeatureLevel(9)
     package static let newest = nine
     /// The oldest level that a node serves: that of the previous release. Older ones exist only in stored data.
     package static let floor = nine

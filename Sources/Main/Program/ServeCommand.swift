@@ -63,7 +63,8 @@ enum CheckConfigCommand {
             Terminal.error("\(error)")
             return .usage
         }
-        for warning in configuration.warnings(with: secrets) + tls.warnings {
+        let warnings = configuration.warnings(with: secrets) + tls.warnings
+        for warning in warnings + [configuration.floorWarning].compactMap(\.self) {
             Terminal.error("warning: \(warning)")
         }
         let twilio = secrets.providers["twilio"] == nil ? "not set" : "set"

@@ -1,5 +1,6 @@
 import Configuration
 import HTTP
+import Providers
 package import Raft
 import Requests
 package import Verification
@@ -91,13 +92,16 @@ final class AttemptRequest {
     var handler: RequestHandler
 
     init(_ attempt: AttemptID, _ exchange: Exchange, longestWait: Duration) {
+        let isChange = exchange.platform != nil || [.callback, .dial].contains(exchange.route.kind)
         handler = RequestHandler(
-            attempt,
+            exchange.route.kind == .openAttempt ? .open : isChange ? .change : .read,
+            of: attempt,
             context: exchange.context,
             arrivedAt: exchange.startedAt,
             deadline: exchange.deadline(within: longestWait),
             flows: exchange.flows,
-            isOpen: exchange.route.kind == .openAttempt
+            // A platform's request may wait once more after catching up.
+            maxHold: exchange.platform.map { $0.provider.traits.maxHold / 2 }
         )
     }
 }

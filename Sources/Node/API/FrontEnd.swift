@@ -135,7 +135,7 @@ package final class FrontEnd {
                 guard let attempt = exchange.attempt else {
                     return try serveFixedURL(request, exchange, &replica)
                 }
-                try verifySignature(request, level: replica.machine.level, exchange, &replica)
+                try verifySignature(request, exchange, &replica)
                 if replica.isServing, let platform = exchange.platform,
                     let failed = platform.failedAttempt(at: attempt, in: replica.machine),
                     failed != attempt
@@ -167,14 +167,12 @@ package final class FrontEnd {
 
     private func verifySignature(
         _ request: Request,
-        level: FeatureLevel,
         ignoresDigits: Bool = false,
         _ exchange: Exchange,
         _ replica: inout ReplicaNode
     ) throws(Problem) {
         let (received, provider) = try access.callback(
             in: request,
-            level: level,
             ignoresDigits: ignoresDigits,
             exchange,
             &replica,
@@ -194,12 +192,6 @@ package final class FrontEnd {
         _ replica: inout ReplicaNode
     ) throws(Problem) {
         guard load(attempt, exchange, &replica) else { return }
-        // An attempt keeps the rules of the level at which it was opened.
-        if let readAt = exchange.platform?.received.level,
-            let level = replica.machine.level(of: attempt), level != readAt
-        {
-            try verifySignature(request, level: level, exchange, &replica)
-        }
         try dropAmbiguousDigits(for: attempt, request, exchange, &replica)
         if let operation = try reader.read(request, about: attempt, exchange, &replica, at: clocks)
         {
@@ -233,7 +225,6 @@ package final class FrontEnd {
         )
         try verifySignature(
             request,
-            level: entry.received.level,
             ignoresDigits: true,
             exchange,
             &replica
@@ -441,7 +432,7 @@ package final class FrontEnd {
         _ exchange: Exchange,
         _ replica: inout ReplicaNode
     ) throws(Problem) {
-        try verifySignature(request, level: .newest, exchange, &replica)
+        try verifySignature(request, exchange, &replica)
         guard let platform = exchange.platform else { return }
         let shouldMove = calls.shouldMove(exchange, replica, at: clocks)
         let hasQuorum = !replica.isWithoutQuorum(at: now)

@@ -35,6 +35,7 @@ package struct Health {
     /// 200 while the node can answer repeats and queue status callbacks, which needs no quorum.
     package func routability(_ replica: borrowing ReplicaNode) -> Response {
         if let problem = outOfService(replica) { return problem.response }
+        if replica.isBelowFloor { return Problem(.belowFloor, replica).response }
         if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
         // A full disk does not count: all nodes may be full, and they still answer repeats.
         if replica.lag(at: clocks.now) == .behind, replica.clusterRoom(at: clocks.now) != .none {
@@ -59,6 +60,7 @@ package struct Health {
         if replica.isActivating(at: clocks.now) {
             return Problem.notAdmitted("the new cluster is activating its feature level").response
         }
+        if replica.isBelowFloor { return Problem(.belowFloor, replica).response }
         if replica.awaitsNewFeedOrigin {
             return Problem.notAdmitted("the restored cluster is drawing its feed origin").response
         }

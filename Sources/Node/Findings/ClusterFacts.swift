@@ -56,6 +56,10 @@ package struct ClusterFacts: Sendable {
     /// The observer has lacked a leader for no longer than an election takes.
     package var isElecting = false
     package var level = 1
+    /// `level` is one that this release does not serve; so is that of any node that starts empty.
+    package var isBelowFloor = false
+    /// A node that has caught up is below the floor.
+    package var awaitsUpgradeFinish = false
     package var nodes: [Node] = []
     /// Whether one node hears another, where that is known.
     package var links: [(from: Int, to: Int, isUp: Bool)] = []

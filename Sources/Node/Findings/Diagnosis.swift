@@ -4,7 +4,6 @@
 package enum Diagnosis {
     /// A night without running is not worth a note.
     package static let notableDelaySeconds: UInt64 = 86_400
-    private static let levelOfClockConfirmation = 6
     static let tlsRemedy = "check the nodes' certificates, and that each peer_tls.ca has their CA"
     /// Their remedies would mislead while no cluster is founded.
     private static let effectsOfBootstrapWait = [
@@ -175,15 +174,13 @@ package enum Diagnosis {
     private static func time(of cluster: ClusterFacts) -> [Finding] {
         if cluster.logTimeLeadMilliseconds > 0 {
             let lead = span(cluster.logTimeLeadMilliseconds / 1000)
-            let upgrade =
-                cluster.level < levelOfClockConfirmation ? "verdict upgrade finish && " : ""
             return [
                 Finding(
                     .logTimeAhead,
                     .critical,
                     "log time is \(lead) ahead of the clocks, so targets may refuse proofs",
                     remedy: "correct the clocks, or confirm them if they are right",
-                    command: upgrade + "verdict clock confirm"
+                    command: "verdict clock confirm"
                 )
             ]
         }
@@ -220,6 +217,16 @@ package enum Diagnosis {
     }
 
     private static func upgrade(of cluster: ClusterFacts) -> Finding? {
+        guard !cluster.isBelowFloor else {
+            guard cluster.awaitsUpgradeFinish else { return nil }
+            return Finding(
+                .upgradeUnfinished,
+                .critical,
+                "the cluster is at feature level \(cluster.level), which this release does not serve, so nobody is verified: opens and callbacks get 503",
+                remedy: "run this release on every node, take a backup, and finish the upgrade",
+                command: "verdict upgrade finish"
+            )
+        }
         guard let newest = cluster.nodes.compactMap(\.release?.level).max(), newest > cluster.level,
             !cluster.isUnfounded
         else { return nil }
@@ -229,17 +236,6 @@ package enum Diagnosis {
         }
         let progress =
             "an upgrade to level \(newest) is in progress: \(waiting.joined(separator: ", "))"
-        // In an ordinary upgrade, the cluster has all that its oldest release offers.
-        let oldest = cluster.nodes.compactMap(\.release?.level).min() ?? newest
-        if cluster.level < oldest, oldest < newest {
-            return Finding(
-                .upgradeUnfinished,
-                .warning,
-                "\(progress), and the cluster runs at level \(cluster.level), so flows with newer features get 409",
-                remedy: "install the newest release on every node, and then finish the upgrade",
-                command: "verdict upgrade finish"
-            )
-        }
         guard waiting.isEmpty else {
             return Finding(
                 .upgradeUnfinished,

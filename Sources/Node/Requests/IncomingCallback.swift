@@ -42,10 +42,6 @@ package struct IncomingCallback {
     private let hint: PINHint
     /// A single key is a menu's or a report.
     private let hasSeveralKeys: Bool
-    /// Kept apart from the command, which drops what its level lacks: the level can rise while the request waits.
-    private let isNotification: Bool
-    private let dial: UInt8?
-    private let account: String?
     private var draw: DrawMatch
     private var terminator: Terminator
 
@@ -62,7 +58,6 @@ package struct IncomingCallback {
         (self.checkers, self.followsSilence) = (checkers, followsSilence)
         (self.sender, self.maxHold, self.hint) = (sender, maxHold, hint)
         (keys, hasSeveralKeys) = (digits.map(EnteredKeys.init), digits?.count ?? 0 > 1)
-        (isNotification, dial, account) = (callback.isNotification, callback.dial, callback.account)
         (draw, terminator) = (callback.draw, callback.terminator)
         command = callback
     }
@@ -83,7 +78,7 @@ package struct IncomingCallback {
         return keys.allSatisfy { $0 == keys[0] }
     }
 
-    /// Gives the command the cluster's level, drops what that level lacks, and redacts a PIN.
+    /// Gives the command the cluster's level, and redacts a PIN.
     ///
     /// `flow` is the attempt's, or `nil` while this node cannot tell.
     ///
@@ -91,18 +86,13 @@ package struct IncomingCallback {
     @discardableResult
     package mutating func prepare(in machine: borrowing StateMachine, flow: FlowDefinition?) -> Bool
     {
-        let rules = machine.clusterRules
         (command.level, command.notDecidedBefore) = (machine.level, nil)
-        if !rules.recordsCallDetails { command.origin.client = nil }
-        command.isNotification = rules.requiresPromptBeforeKey && isNotification
-        command.dial = rules.placesCalls ? dial : nil
-        command.account = rules.bindsCallsToAccounts ? account : nil
-        if let flow, let bare = unterminated.take(), flow.rules.dropsTerminators,
+        if flow != nil, let bare = unterminated.take(),
             machine.codeShape(of: command.attempt)?.hasSymbols != true
         {
             (command.digits, command.shape, draw) = (bare.digits, bare.shape, bare.draw)
         }
-        command.draw = command.entry == nil ? draw.reduced(to: rules) : DrawMatch()
+        command.draw = command.entry == nil ? draw : DrawMatch()
         if let flow, let keys, command.entry == nil {
             command.repeatsFraudKey = flow.repeatsFraudKey(
                 keys.bytes,
@@ -142,11 +132,7 @@ package struct IncomingCallback {
     }
 
     private mutating func recordTerminator() {
-        let isKnown =
-            terminator == .unknown
-            ? command.rules.toleratesPauses : command.rules.confirmsLoneFraudKey
-        command.terminator =
-            isKnown && command.entry ?? .fraudKey == .fraudKey ? terminator : .given
+        command.terminator = command.entry ?? .fraudKey == .fraudKey ? terminator : .given
     }
 
     /// The callback as a hold's URL may repeat it.

@@ -15,12 +15,12 @@ package enum Query: Sendable {
     /// Fills an empty summary.
     case summary(Summary)
 
-    /// The lowest level that can answer it.
-    var level: FeatureLevel {
+    /// Whether the state's feature level has what it reads; the indexes are as old as the feed.
+    func isAnswerable(in machine: borrowing StateMachine) -> Bool {
         switch self {
-        case .feed(let range): range.stream.level
-        case .attempts(.chain, _, _, _): .three
-        default: .two
+        case .feed(let range): machine.has(range.stream)
+        case .attempts(.chain, _, _, _), .attemptOfCall: machine.level >= .floor
+        default: machine.has(.outcomes)
         }
     }
 }
@@ -79,8 +79,8 @@ package enum QueryReply: Sendable {
     case attemptOfCall(AttemptID?)
     case evidence(EvidenceReply)
     case summary(Summary)
-    /// The cluster has not activated this level.
-    case needsUpgrade(FeatureLevel)
+    /// The cluster is below the floor, and its state cannot answer the query.
+    case needsUpgrade
     case unavailable(Unavailability)
 }
 

@@ -47,10 +47,10 @@ package struct QueryHandler {
     package mutating func start(_ replica: inout ReplicaNode, at now: Instant) -> QueryReply? {
         guard replica.isServing else { return .unavailable(.notServing) }
         let mayRead = !isCurrent && !hasTriedRead
-        guard replica.machine.level >= query.level else {
+        guard query.isAnswerable(in: replica.machine) else {
             return mayRead
                 ? read(&replica, now)
-                : isCurrent ? .needsUpgrade(query.level) : .unavailable(.undecided)
+                : isCurrent ? .needsUpgrade : .unavailable(.undecided)
         }
         switch query {
         // Log time never goes back, so a period that has ended needs no quorum.

@@ -10,7 +10,7 @@ package struct RequestHandler {
     package enum Operation {
         case open(IncomingOpen)
         /// Makes the local state current, and restarts the request; see `mustCatchUp`.
-        case catchUp(maxHold: Duration? = nil)
+        case catchUp
         /// Includes polls.
         case callback(IncomingCallback)
         /// Asks for another call.
@@ -19,10 +19,15 @@ package struct RequestHandler {
         case timeline(isLocal: Bool)
     }
 
+    package enum Kind: Sendable {
+        case open
+        /// A callback, or a request for another call.
+        case change
+        case read
+    }
+
     /// What a node would refuse a request for, although it may only be behind the cluster.
     package enum Doubt: Sendable {
-        /// A platform's request would be read by the rules of an old level.
-        case unknownAttempt
         case levelTooLow
         /// Another node, with another configuration, may have opened the attempt just now.
         case configuration
@@ -68,21 +73,24 @@ package struct RequestHandler {
     private let deadline: Instant?
     /// Those of the client, or of the platform's secret.
     private let flows: FlowFilter
-    private let isOpen: Bool
+    private let kind: Kind
     /// The longest that the sender waits.
     private var maxHold: Duration?
     private var isOpenerChecked = false
     private var state = State.idle
 
     package init(
-        _ attempt: AttemptID,
+        _ kind: Kind,
+        of attempt: AttemptID,
         context: UInt64,
         arrivedAt: Instant,
         deadline: Instant? = nil,
         flows: FlowFilter = .all,
-        isOpen: Bool = false
+        maxHold: Duration? = nil
     ) {
-        (self.flows, self.isOpen) = (flows, isOpen)
+        self.kind = kind
+        self.flows = flows
+        self.maxHold = maxHold
         self.deadline = deadline
         self.attempt = attempt
         self.context = context
@@ -101,14 +109,11 @@ package struct RequestHandler {
     }
 
     /// Whether to start `catchUp` instead of acting on a doubt; a request does so once at most.
-    package func mustCatchUp(_ doubt: Doubt, _ replica: borrowing ReplicaNode, at now: Instant)
+    package func mustCatchUp(_ doubt: Doubt, _ replica: borrowing ReplicaNode)
         -> Bool
     {
         guard !hasCheckedLevel else { return false }
         return switch doubt {
-        case .unknownAttempt:
-            !replica.isFullyUpgraded
-                && (replica.condition != .healthy || !replica.isWithoutQuorum(at: now))
         case .levelTooLow: !replica.isFullyUpgraded
         case .configuration: replica.machine.state(of: attempt) == nil
         case .noFeedOrigin: true
@@ -126,8 +131,13 @@ package struct RequestHandler {
                 )
             )
         }
+        if kind != .read, replica.isBelowFloor {
+            let mayCatchUp = !hasCheckedLevel && replica.canCommit
+            return mayCatchUp ? read(.level, &replica, now) : .reply(.unavailable(.belowFloor))
+        }
         // An open is first checked for the flow that it asks for.
-        return load(for: nil, &replica, now) ?? (isOpen ? nil : refuseFlow(&replica)) ?? .admitted
+        return load(for: nil, &replica, now) ?? (kind == .open ? nil : refuseFlow(&replica))
+            ?? .admitted
     }
 
     /// Starts an admitted request; with `shouldMove`, a live call leaves for another node instead of waiting for a quorum.
@@ -156,11 +166,9 @@ package struct RequestHandler {
                 return .reply(.unavailable(.diskFull))
             }
             // An attempt keeps the level of its open, and this node may not have applied the activation yet.
-            if mustCatchUp(.levelTooLow, replica, at: now) { return read(.level, &replica, now) }
+            if mustCatchUp(.levelTooLow, replica) { return read(.level, &replica, now) }
             return submit(.open(open.command), definition: open.flow, &replica, now)
-        case .catchUp(let maxHold):
-            self.maxHold = maxHold
-            return read(.level, &replica, now)
+        case .catchUp: return read(.level, &replica, now)
         case .callback(let incoming):
             let isPoll = incoming.command.event == .poll
             maxHold = incoming.maxHold
@@ -171,7 +179,7 @@ package struct RequestHandler {
                 return finish(.poll, &replica, now)
             }
             return shouldMove ? .reply(.unavailable(.undecided)) : read(.poll, &replica, now)
-        case .dial(let key, var terms, let origin):
+        case .dial(let key, let terms, let origin):
             if let known = replica.machine.dial(of: attempt, key: key) {
                 return .reply(.dialled(attempt, known, isNew: false))
             }
@@ -179,25 +187,14 @@ package struct RequestHandler {
                 return hasCheckedLevel
                     ? .reply(.notFound(.unknownAttempt)) : read(.level, &replica, now)
             }
-            guard flow.rules.placesCalls else {
+            guard let again = DialCommand.Action.again(key: key, terms, in: flow) else {
                 return .reply(.refused(.dialConflict(.notDialled)))
             }
             if replica.isErased(attempt) { return .reply(.refused(.dialConflict(.decided))) }
             guard replica.clusterRoom(at: now) == .enough else {
                 return .reply(.unavailable(.diskFull))
             }
-            if !flow.rules.limitsDialQueue { terms.queue = nil }
-            return submit(
-                .dial(
-                    DialCommand(
-                        .again(key: key, flow: flow.name, terms),
-                        of: attempt,
-                        origin: origin
-                    )
-                ),
-                &replica,
-                now
-            )
+            return submit(.dial(DialCommand(again, of: attempt, origin: origin)), &replica, now)
         case .attempt(let isLocal):
             return isLocal || isTerminal(&replica)
                 ? finish(.attempt, &replica, now) : read(.attempt, &replica, now)
@@ -258,7 +255,9 @@ package struct RequestHandler {
         guard flows.isLimited, let flow = Self.knownFlow(of: attempt, in: &replica),
             !flows.allows(flow.name)
         else { return nil }
-        return .reply(isOpen ? .refused(.openedDifferently(differs: ["flow"])) : .forbiddenFlow)
+        return .reply(
+            kind == .open ? .refused(.openedDifferently(differs: ["flow"])) : .forbiddenFlow
+        )
     }
 
     /// The state machine refuses such a callback too, but this node may answer it without the log.

@@ -66,4 +66,6 @@ package enum Unavailability: Hashable, Sendable {
     case intakeFull
     /// This node lacks the attempt's checker, or cannot reach it while another node can.
     case noChecker
+    /// This node has not applied the oldest feature level that it serves.
+    case belowFloor
 }

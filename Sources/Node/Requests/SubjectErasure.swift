@@ -18,11 +18,11 @@ package struct SubjectErasure {
     }
 
     /// The next command; commit it before asking for another.
-    package mutating func next(as request: RequestID, _ rules: Rules) -> Erasure? {
+    package mutating func next(as request: RequestID) -> Erasure? {
         guard !left.isEmpty else { return nil }
         defer { left = left.dropFirst(Erasure.maxAttempts) }
         var erasure = Erasure(Array(left.prefix(Erasure.maxAttempts)), request: request)
-        erasure.liftsProtections = rules.keepsProtections
+        erasure.liftsProtections = true
         return erasure
     }
 

@@ -45,7 +45,7 @@ package struct ReplicaConfiguration: Sendable {
     package var roomForStart: Int?
     /// The log is kept for the retention time; if not, only as much as a restart needs.
     package var keepsLog = true
-    /// Keeps it for less than the retention time, from level 3 on.
+    /// Keeps it for less than the retention time.
     package var logSeconds: UInt64?
     /// A follower without any entry gets a checkpoint that stands for so many, instead of the entries.
     package var snapshotLag: UInt64 = 200_000

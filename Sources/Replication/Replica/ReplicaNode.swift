@@ -143,7 +143,10 @@ package struct ReplicaNode: ~Copyable {
                 seeds: seeds,
                 log: log,
                 isSoleVoter: configuration.isSoleVoter(with: log.tail),
-                level: max(start.machine.level, ReplicaNode.highestActivation(in: log.tail) ?? .one)
+                level: max(
+                    start.machine.level,
+                    ReplicaNode.highestActivation(in: log.tail) ?? .initial
+                )
             )
             registry = opened.registry
             for admitted in start.machine.readmissions {

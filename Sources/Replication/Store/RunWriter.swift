@@ -35,8 +35,7 @@ struct RunWriter {
     /// All operations have been handed out.
     private(set) var isDone = false
 
-    init(sequence: UInt64, time: LogTime, records: Int, pieceSize: Int, level: FeatureLevel = .one)
-    {
+    init(sequence: UInt64, time: LogTime, records: Int, pieceSize: Int, level: FeatureLevel) {
         self.level = level
         self.sequence = sequence
         self.time = time
@@ -95,9 +94,11 @@ struct RunWriter {
             newestDecision: newestDecision,
             hasDetails: hasDetails
         )
-        run.writtenAt = level >= .three ? time.milliseconds : 0
+        run.writtenAt = level.storage.hasWriteTimes ? time.milliseconds : 0
         let span = newestDecision.milliseconds(since: oldestDecision)
-        if level >= .six { run.spanBits = UInt8(max(1, 64 - span.leadingZeroBitCount)) }
+        if level.storage.hasRecordAges {
+            run.spanBits = UInt8(max(1, 64 - span.leadingZeroBitCount))
+        }
         return run
     }
 

@@ -71,7 +71,7 @@ extension StateStore {
                 && held.run.writtenAt < (needsSpace ? now.milliseconds : dueAt)
         }
         if let partlyExpired,
-            FeatureLevel(manifest?.head.first ?? 1).rules.compactsPartlyExpiredFiles
+            FeatureLevel(manifest?.head.first ?? 1).storage.hasRecordAges
         {
             return [partlyExpired.handle]
         }

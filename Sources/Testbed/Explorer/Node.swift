@@ -32,7 +32,7 @@ struct Node: ~Copyable {
         // A queued request keeps its number, so later ones must not use it again.
         requests = UInt64(log.count) << 16
         machine.activate(
-            scenario.level,
+            .newest,
             at: EntryIndex(1),
             time: LogTime(milliseconds: milliseconds)
         )
@@ -213,7 +213,6 @@ struct Node: ~Copyable {
             origins: Self.origins,
             keys: Scenario.keys,
             now: WallTime(milliseconds: milliseconds),
-            level: scenario.level,
             attempt: id,
             isAtFixedURL: request.attempt == nil
         )

@@ -1,7 +1,7 @@
 internal import Digest
 internal import Providers
 internal import Requests
-package import Verification
+internal import Verification
 
 /// Where an exploration starts: one subject, a first attempt that is open, and a second one that may be opened.
 package struct Scenario: Sendable, CustomStringConvertible {
@@ -35,20 +35,18 @@ package struct Scenario: Sendable, CustomStringConvertible {
     }
 
     let kind: FlowKind
-    let level: FeatureLevel
     /// One for each attempt; only the first may have an agent.
     let flows: [FlowDefinition]
     private let features: [Feature]
     private let codes: [String]
 
-    package static func all(at level: FeatureLevel = .newest) -> [Scenario] {
+    package static func all() -> [Scenario] {
         var all = [FlowKind.code, .confirm, .speak, .approve].flatMap {
-            [Scenario($0, level: level), Scenario($0, [.namedCall], level: level)]
+            [Scenario($0), Scenario($0, [.namedCall])]
         }
         func add(_ kind: FlowKind, _ features: Feature...) {
-            all.append(Scenario(kind, features, level: level))
+            all.append(Scenario(kind, features))
         }
-        guard level >= .three else { return all }
         // The subject's limit is reached first in one, and the attempt's in the other.
         add(.code, .checker)
         add(.code, .checker, .noAgent, .oneTry)
@@ -56,31 +54,29 @@ package struct Scenario: Sendable, CustomStringConvertible {
         add(.code, .checker, .probes)
         add(.code, .checker, .noAgent, .dial, .probes)
         for kind in [FlowKind.code, .confirm, .speak, .approve] { add(kind, .dial, .probes) }
-        guard level >= .four else { return all }
         add(.approve, .drawn, .dial, .probes)
         add(.speak, .drawn, .dial, .probes)
         add(.speak, .drawn, .oneTry, .probes)
         add(.code, .fullPrompt, .dial, .probes)
         add(.code, .fullPrompt, .namedCall, .probes)
         add(.code, .fullPrompt, .checker, .probes)
-        if level >= .five { all.append(transfer(at: level)) }
-        return level >= .six ? all + [unluckyPayment(at: level)] : all
+        return all + [transfer, unluckyPayment]
     }
 
-    package static func unluckyPayment(at level: FeatureLevel) -> Scenario {
-        Scenario(.code, [.fullPrompt, .unluckyCode, .namedCall, .probes], level: level)
+    package static var unluckyPayment: Scenario {
+        Scenario(.code, [.fullPrompt, .unluckyCode, .namedCall, .probes])
     }
 
     /// A payment whose code the backend has chosen.
-    package static func transfer(at level: FeatureLevel) -> Scenario {
-        Scenario(.code, [.fullPrompt, .suppliedCode, .namedCall, .probes], level: level)
+    package static var transfer: Scenario {
+        Scenario(.code, [.fullPrompt, .suppliedCode, .namedCall, .probes])
     }
 
-    init(_ kind: FlowKind, _ features: [Feature] = [], level: FeatureLevel) {
-        (self.kind, self.features, self.level) = (kind, features, level)
+    init(_ kind: FlowKind, _ features: [Feature] = []) {
+        (self.kind, self.features) = (kind, features)
         flows = [
-            Self.flow("first", kind, level, features),
-            Self.flow("second", kind, level, features + [.noAgent]),
+            Self.flow("first", kind, features),
+            Self.flow("second", kind, features + [.noAgent]),
         ]
         let code = GeneratedCode(salt: .zero, length: 6, in: flows[0])
         let others =
@@ -97,7 +93,6 @@ package struct Scenario: Sendable, CustomStringConvertible {
     private static func flow(
         _ name: String,
         _ kind: FlowKind,
-        _ level: FeatureLevel,
         _ features: [Feature]
     ) -> FlowDefinition {
         var flow = FlowDefinition(
@@ -112,12 +107,12 @@ package struct Scenario: Sendable, CustomStringConvertible {
             expirySeconds: expirySeconds,
             waitSeconds: 2
         )
-        var call = CallSettings(level: level) { Speech($0 == .code ? "code {code}" : "\($0)") }
+        var call = CallSettings(level: .newest) { Speech($0 == .code ? "code {code}" : "\($0)") }
         call.hangsUpOnMachine = true
-        call.offersFraudKey = kind == .speak && level >= .three || features.contains(.fullPrompt)
+        call.offersFraudKey = kind == .speak || features.contains(.fullPrompt)
         call.hasFullPrompt = features.contains(.fullPrompt)
-        if level >= .five, kind != .approve, !call.hasFullPrompt { call[.entry].text = "" }
-        if level >= .eight { call[.replay].text = "" }
+        if kind != .approve, !call.hasFullPrompt { call[.entry].text = "" }
+        call[.replay].text = ""
         if features.contains(.drawn) {
             call.drawnDigits = 3
             for prompt in [Prompt.first, .retry, .incomplete] {
@@ -125,7 +120,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
             }
         }
         if features.contains(.checker) { (call.checker, call.minDigits) = ("bank", 4) }
-        if !features.contains(.noAgent), level >= .three {
+        if !features.contains(.noAgent) {
             (call.agentURL, call.agentKey) = (target + agent, "*")
         }
         flow.call = call

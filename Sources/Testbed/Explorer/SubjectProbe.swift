@@ -12,7 +12,7 @@ enum SubjectProbe: String, Hashable {
         let before = node.subject
         switch self {
         case .reportFraud:
-            let payment = Scenario(.approve, level: scenario.level)
+            let payment = Scenario(.approve)
             node.commit(.defineFlow(payment.flows[1]))
             node.commit(.open(payment.open(2, by: node.origin())))
             node.report(.answered, for: 2, key: "answered", call: "elsewhere")

@@ -81,7 +81,7 @@ struct Witness: Hashable {
         require(failures.reduce(0, +) <= Scenario.maxFailures, else: .tooManyGuesses)
         if isVerified {
             let isLocked =
-                scenario.level >= .three && visits.joined().contains(where: \.hasReportedFraud)
+                visits.joined().contains(where: \.hasReportedFraud)
             require(!isLocked || entry == nil && !isTyped, else: .verifiedAfterReport)
             if failures.reduce(0, +) < Scenario.maxFailures { failures[attempt] = 0 }
             credit(attempt, to: entry, isTyped: isTyped, scenario)

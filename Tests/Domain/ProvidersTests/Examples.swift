@@ -93,7 +93,6 @@ extension TwilioProvider {
     func receive(
         _ request: Request,
         at origins: [PublicOrigin],
-        level: FeatureLevel = .newest,
         attempt: AttemptID? = nil
     )
         throws(CallbackError) -> NormalizedCallback
@@ -105,7 +104,6 @@ extension TwilioProvider {
                 origins: origins,
                 keys: Example.keys,
                 now: now,
-                level: level,
                 attempt: attempt
             )
         )

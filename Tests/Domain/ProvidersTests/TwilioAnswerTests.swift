@@ -98,7 +98,7 @@ import Verification
     }
 
     @Test(
-        "at level 2 a call whose polls are not held pauses, and is reminded twice a minute",
+        "a call whose polls are not held pauses, and is reminded twice a minute",
         arguments: [UInt8(1), 7, 60]
     )
     func reminders(seconds: UInt8) throws {
@@ -128,14 +128,14 @@ import Verification
         }
     }
 
-    @Test("at level 1 a status callback is answered with an empty 200, whatever was decided")
+    @Test("a status callback gets an empty document, whatever was decided")
     func statusCallbacks() throws {
         for next: NextStep in [
             .none, .hangup, .wait(seconds: 1), .redirect(url: "https://a"),
             .gather(digits: 1, triesLeft: 1, step: 1),
         ] {
             let response = try response(next, wantsDocument: false)
-            #expect(response.status == 200 && response.body.isEmpty && response.contentType == nil)
+            #expect(response.status == 200 && response.body == Array("<Response/>".utf8))
         }
     }
 
@@ -171,7 +171,7 @@ import Verification
         let provider = try Example.provider()
         #expect(provider.name == "twilio")
         let request = Example.post("/v1/callbacks/twilio/va_1?poll=2", Example.document())
-        let callback = try provider.receive(request, at: [Example.origin()], level: .one)
+        let callback = try provider.receive(request, at: [Example.origin()])
         let answer = Answer(
             attempt: try Example.attempt(),
             state: .open,

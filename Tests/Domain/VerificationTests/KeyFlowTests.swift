@@ -4,14 +4,13 @@ import Verification
 private let salt = Salt(high: 1, low: 2)
 
 extension Script {
-    /// With one attempt of level 2; two wrong codes lock its subject.
+    /// With one attempt; two wrong codes lock its subject.
     fileprivate static func opened(
         _ kind: FlowKind,
         limits: VerificationLimits = .init(),
         change: (inout OpenAttempt) -> Void = { _ in }
     ) -> Script {
         var script = Script(limits: limits)
-        script.activate(.two)
         script.open(kind, change: change)
         return script
     }
@@ -22,17 +21,17 @@ extension Script {
     {
         var flow = Script.flow("keys", kind)
         flow.digest = FlowDigest(bytes: [kind.rawValue])
-        flow.call = CallSettings(level: .two) { Speech("\($0)") }
+        flow.call = CallSettings(level: .newest) { Speech("\($0)") }
         apply(.defineFlow(flow))
         var open = opening(flow: flow, subject: "ann", targets: [], stated: [])
-        (open.level, open.salt, open.codeShape) = (.two, salt, DigitsShape(rawValue: 6))
+        (open.level, open.salt, open.codeShape) = (.newest, salt, DigitsShape(rawValue: 6))
         open.guessLimit = GuessLimit(failures: 2, lockSeconds: 0)
         if kind == .approve { open.fraudKey = Script.fraud }
         change(&open)
         return apply(.open(open))
     }
 
-    /// Digits from a platform; with a status they end the call too.
+    /// Digits from a platform, after its prompt; with a status they end the call too.
     @discardableResult
     fileprivate mutating func press(
         _ digits: [UInt8] = Script.wrong,
@@ -41,9 +40,13 @@ extension Script {
         status: EndStatus? = nil,
         origin: String? = nil
     ) -> Decision? {
+        var prompt = callback(.answered, call: call)
+        prompt.key = CallbackKey(provider: "plivo", call: call, event: .answered, sequence: nil)
+        prompt.provider = "plivo"
+        if machine.knownAnswer(to: prompt) == nil { send(prompt) }
         var press = callback(.digits, call: call, sequence: step, digits: digits, status: status)
         press.key = CallbackKey(provider: "plivo", call: call, event: .digits, sequence: step)
-        (press.provider, press.level, press.publicOrigin) = ("plivo", .two, origin)
+        (press.provider, press.publicOrigin) = ("plivo", origin)
         return send(press)
     }
 

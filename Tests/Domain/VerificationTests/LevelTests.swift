@@ -34,7 +34,7 @@ struct LevelTests {
 
     @Test("commands decode to themselves, and never at level 1 or cut short")
     func commands() throws {
-        var script = Script()
+        var script = Script(level: .two)
         for command in verify(&script) {
             var bytes: [UInt8] = []
             command.encode(into: &bytes)
@@ -55,7 +55,7 @@ struct LevelTests {
     )
     func clients(level: FeatureLevel, isPaged: Bool) {
         Script.$isPaged.withValue(isPaged) {
-            var script = Script()
+            var script = Script(level: .two)
             var open = script.opening()
             open.level = level
             open.origin.client = level == .two ? "backend" : nil
@@ -77,7 +77,7 @@ struct LevelTests {
 
     @Test("a callback that was authorized for another flow finds no attempt")
     func requiredFlow() {
-        var script = Script()
+        var script = Script(level: .two)
         script.open()
         var digits = script.callback(.digits, sequence: 1, digits: Script.right)
         (digits.level, digits.requiredFlow) = (.two, "app")
@@ -98,7 +98,7 @@ struct LevelTests {
 
     @Test("the verified call and its proof outlast the retention time, and the variables do not")
     func retention() {
-        var script = Script()
+        var script = Script(level: .two)
         _ = verify(&script)
         let calls = ["CA1", "CA7"]
         var before = calls.map { script.machine.pollAnswer(for: Script.id, call: $0) }

@@ -10,7 +10,6 @@ extension Script {
         limits.feedPage = 2
         change(&limits)
         var script = Script(limits: limits)
-        script.activate(.newest)
         for kind in [FlowKind.code, .confirm, .speak, .approve] {
             script.apply(.defineFlow(flow(kind)))
         }

@@ -6,9 +6,7 @@ extension Script {
     static func upgraded(to level: FeatureLevel = .newest) -> Script {
         var limits = VerificationLimits()
         limits.feedPage = 3
-        var script = Script(limits: limits)
-        script.activate(level)
-        return script
+        return Script(limits: limits, level: level)
     }
 
     static func id(_ number: Int) -> AttemptID { attempt("va_\(number)") }

@@ -11,18 +11,27 @@ struct Script: ~Copyable {
     /// Whether scripts made here evict what they can at every step.
     @TaskLocal static var isPaged = false
 
-    static let code = flow("login", .code)
-    static let confirm = flow("app", .confirm)
+    static let code = newestFlow("login", .code)
+    static let confirm = newestFlow("app", .confirm)
     /// Stand for keyed digests of the digits.
     static let right = [UInt8](repeating: 0xAA, count: 32)
     static let wrong = [UInt8](repeating: 0xBB, count: 32)
     static let id = attempt("va_1")
 
-    init(limits: VerificationLimits = .init()) {
+    init(limits: VerificationLimits = .init(), level: FeatureLevel = .newest) {
         machine = StateMachine(limits: limits, hash: AttemptHash(key: 7))
         store = Script.isPaged ? TestStore() : nil
-        apply(.defineFlow(Script.code))
-        apply(.defineFlow(Script.confirm))
+        if level > .initial { activate(level) }
+        for var flow in [Script.code, Script.confirm] {
+            flow.call = level > .initial ? CallSettings(level: level, speech: flow.speech) : nil
+            apply(.defineFlow(flow))
+        }
+    }
+
+    private static func newestFlow(_ name: String, _ kind: FlowKind) -> FlowDefinition {
+        var flow = flow(name, kind)
+        flow.call = CallSettings(level: .newest, speech: flow.speech)
+        return flow
     }
 
     static func flow(_ name: String, _ kind: FlowKind) -> FlowDefinition {
@@ -107,7 +116,7 @@ struct Script: ~Copyable {
         ],
         stated: OpenAttempt.Stated = .everything
     ) -> OpenAttempt {
-        OpenAttempt(
+        var open = OpenAttempt(
             attempt: id,
             flow: flow.digest,
             subject: subject,
@@ -118,6 +127,8 @@ struct Script: ~Copyable {
             stated: stated,
             origin: origin()
         )
+        open.level = machine.flow(flow.digest)?.level ?? flow.level
+        return open
     }
 
     @discardableResult
@@ -159,7 +170,7 @@ struct Script: ~Copyable {
             sequence: sequence
         )
         let chosen = key.flatMap { CallbackKey(provider: "verdict", chosen: $0) }
-        return Callback(
+        var callback = Callback(
             attempt: attempt,
             key: chosen ?? derived,
             provider: "verdict",
@@ -173,6 +184,8 @@ struct Script: ~Copyable {
             occurredAt: WallTime(milliseconds: milliseconds),
             origin: origin(region: region)
         )
+        callback.level = machine.level
+        return callback
     }
 
     /// Applies a callback and gives the decision; `nil` if there was none.
@@ -219,8 +232,18 @@ struct Script: ~Copyable {
     var timeline: [TimelineEntry] { machine.timeline(Script.id) ?? [] }
 
     /// The answer of an open attempt to the entry just applied.
-    func answer(_ next: NextStep, flow: FlowDefinition = Script.code) -> Answer {
-        Answer(attempt: Script.id, state: .open, index: entry, next: next, flow: flow.digest)
+    func answer(_ next: NextStep, _ prompt: Prompt? = nil, flow: FlowDefinition = Script.code)
+        -> Answer
+    {
+        var answer = Answer(
+            attempt: Script.id,
+            state: .open,
+            index: entry,
+            next: next,
+            flow: flow.digest
+        )
+        answer.prompt = prompt
+        return answer
     }
 }
 

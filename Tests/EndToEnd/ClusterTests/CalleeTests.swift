@@ -114,24 +114,5 @@ extension ClusterTests {
             }
         }
 
-        @Test("both wait for the upgrade, and an older open can be repeated after it")
-        func upgrade() throws {
-            try withCluster(nodes: 1, starts: false) { cluster in
-                let old = OldRelease(level: 3)
-                try old.adopt(cluster)
-                try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
-                let carriers = try cluster.startDialing()
-                defer { withExtendedLifetime(carriers) {} }
-                try cluster.expect(409, on: "extension", ["extension": "1"])
-                try cluster.expect(409, on: "carrier", ["carrier": "c1"])
-                let first = try cluster.ring("older", ["to": "+5215555550101"])
-                try OldRelease.finishUpgrade(cluster)
-                let again = try cluster.ring("older", ["to": "+5215555550101"])
-                #expect(again.status == 200 && again.body == first.body)
-                #expect(
-                    try cluster.ring("newer", ["extension": "1", "carrier": "c1"]).status == 201
-                )
-            }
-        }
     }
 }

@@ -28,7 +28,7 @@ extension ClusterTests {
                 try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
                 // Up to level 4 the fixtures were recorded with may_move, so the first start only notes the place.
                 try cluster.start(1)
-                try cluster.awaitReady()
+                try old.awaitStart(cluster)
                 let view = try cluster.get("/v1/cluster", at: 1).text
                 let earlier = view.firstMatch(of: #/"restored":[^}]*/#).map { String($0.output) }
                 #expect((earlier != nil) == (level >= 5))
@@ -37,7 +37,7 @@ extension ClusterTests {
                 try FileManager.default.moveItem(atPath: data, toPath: data + "-original")
                 try FileManager.default.copyItem(atPath: data + "-original", toPath: data)
                 try cluster.start(1)
-                try cluster.awaitReady()
+                try old.awaitStart(cluster)
                 try old.expectRecordedResponses(cluster, containing: "/timeline")
                 if let earlier {
                     #expect(try !cluster.get("/v1/cluster", at: 1).text.contains(earlier))

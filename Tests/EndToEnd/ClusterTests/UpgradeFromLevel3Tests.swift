@@ -105,49 +105,18 @@ extension ClusterTests {
             }
         }
 
-        @Test("the new settings wait for the upgrade, and a checker does not")
-        func newSettings() throws {
-            let old = OldRelease(level: 3)
-            try withCluster(nodes: 1, starts: false) { cluster in
-                let checker = try prepare(cluster, for: old).checker
-                try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
-                let flows = """
-                    drawn: { kind: 'approve', drawn_digits: 3 }, spoken: { kind: 'speak', drawn_digits: 2 },
-                    full: { kind: 'code', checker: 'bank', full_prompt: true },
-                    plain: { kind: 'code', checker: 'bank' }
-                    """
-                try cluster.start(flows: flows)
-                let newer = ["drawn", "spoken", "full"]
-                for flow in newer {
-                    let body = #"{"flow":"\#(flow)","subject":"ann"}"#
-                    let refused = try cluster.open("new_" + flow, at: 1, body: body)
-                    #expect(
-                        refused.status == 409 && refused.problem?.name == "upgrade-not-finished"
-                    )
-                }
-                try cluster.ask("new_plain", flow: "plain")
-                let phone = Phone(cluster, "new_plain", call: "CA900")
-                try phone.post()
-                try phone.press("000000") { try checker.next().answer(right: false) }
-                #expect(phone.document.text.contains("not right"))
-
-                try OldRelease.finishUpgrade(cluster)
-                try phone.press("482913") { try checker.next().answer(right: true) }
-                #expect(phone.document.passes)
-                for flow in newer { try cluster.ask("new_" + flow, flow: flow) }
-            }
-        }
-
         @Test("the index files of level 4 stay in use, and its failed checks still count")
         func indexAndFailedChecks() throws {
             let old = OldRelease(level: 4)
             try withCluster(nodes: 1, starts: false) { cluster in
                 let checker = try prepare(cluster, for: old).checker
                 try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
-                try cluster.start(
+                try cluster.add(
                     flows:
                         "full_pin: { kind: 'code', checker: 'bank', max_failures: 1, lock_seconds: 0 }"
                 )
+                try cluster.start(1)
+                try OldRelease.finishUpgrade(cluster)
                 // Startup removes what it cannot use, and so small a state gets no new index.
                 // So a written file replaces a loaded one, as happens some weeks after an erasure.
                 try eventually("both index files are in use") {

@@ -14,8 +14,8 @@ extension ClusterTests {
                 try old.adopt(cluster)
                 try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
                 try cluster.start(1)
-                try cluster.awaitReady()
-                try old.expectRecordedResponses(cluster)
+                try old.awaitStart(cluster)
+                try old.expectRecordedResponses(cluster, onlyReads: true)
                 let identity = cluster.dataDirectory(of: 1) + "/IDENTITY"
                 #expect(try cluster.view(of: 1).level == 1 && formatVersion(of: identity) == 1)
                 #expect(
@@ -23,19 +23,16 @@ extension ClusterTests {
                         "verdict upgrade finish"
                     )
                 )
-                for member in [#""proof":true"#, #""call":"CA1""#] {
-                    let refused = try cluster.open("va_1", at: 1, body: "{\(member)}")
-                    #expect(
-                        refused.status == 409 && refused.problem?.name == "upgrade-not-finished"
-                    )
-                }
-                #expect(try Phone(cluster, "verified_1", call: "CA8").post().passes)
+                let checked = try cluster.command("check-config", cluster.configuration(of: 1))
+                #expect(checked.status == 0 && checked.errors.contains("verdict upgrade finish"))
 
                 #expect(
                     try cluster.command("upgrade", "finish", "--cluster", cluster.clusterFile)
                         .status == 0
                 )
                 #expect(try formatVersion(of: identity) == 9)
+                let again = try cluster.command("check-config", cluster.configuration(of: 1))
+                #expect(!again.errors.contains("upgrade"))
                 for _ in 0..<2 {
                     try old.expectRecordedResponses(cluster)
                     #expect(try Phone(cluster, "verified_1", call: "CA8").post().passes)
@@ -57,7 +54,7 @@ extension ClusterTests {
                 try old.unpack("backup.txt", into: cluster.directory + "/old")
                 try old.restore(cluster.directory + "/old", to: cluster)
                 // The backup was taken before the attempts that end in _2.
-                try old.expectRecordedResponses(cluster, containing: "_1", at: 2)
+                try old.expectRecordedResponses(cluster, containing: "_1", onlyReads: true, at: 2)
 
                 cluster.kill(3)
                 try eventually("node 3 is missed") {
@@ -78,7 +75,7 @@ extension ClusterTests {
                         .output.contains("node 3 does not respond")
                 )
                 try cluster.start(3)
-                try cluster.awaitReady()
+                try old.awaitStart(cluster)
                 let follower = try cluster.leader() % 3 + 1
                 try eventually("a follower finishes the upgrade") {
                     try cluster.send(

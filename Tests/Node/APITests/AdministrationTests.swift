@@ -206,22 +206,23 @@ struct AdministrationTests {
 
     @Test("an upgrade needs every node, and is not confirmed before it commits")
     func upgrade() throws {
-        try withLeader(prepare: { $0.supportedLevel = .five }) { cluster in
-            cluster.supportedLevel = .six
+        try withCluster(starts: false) { cluster in
+            try cluster.startBelowFloor()
+            cluster.supportedLevel = .newest
             for node in [1, 2] { try cluster.start(node) }
-            try cluster.awaitReady()
+            try cluster.awaitUnfinishedUpgrade()
             let refusal = try cluster.post("cluster/upgrade")
             #expect(refusal.problem?.name == "upgrade-refused", "\(refusal.text)")
 
             try cluster.start(3)
-            try cluster.awaitReady()
+            try cluster.awaitUnfinishedUpgrade()
             cluster.replicas.run(for: .seconds(2))
             let undecided = try cluster.ask("POST", "cluster/upgrade")
             cluster.replicas.cutOff(0)
             #expect(try undecided.answer().status == 503)
             cluster.replicas.heal()
             try eventually("the upgrade finishes", on: cluster.clock) {
-                try cluster.post("cluster/upgrade").text == #"{"level":6}"#
+                try cluster.post("cluster/upgrade").text == #"{"level":\#(FeatureLevel.newest)}"#
             }
         }
     }

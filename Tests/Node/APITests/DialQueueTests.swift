@@ -195,18 +195,4 @@ struct DialQueueTests {
         }
     }
 
-    @Test("before the upgrade is finished, dials and further rings keep their released form")
-    func olderLevel() throws {
-        try withCluster(nodes: 1, starts: false) { cluster in
-            cluster.supportedLevel = .six
-            try cluster.configure([cluster.carrier(503)], "max_wait_seconds: 5,", rate: 1)
-            try cluster.startAll()
-            for place in 10..<20 {
-                #expect(try cluster.dial("va_\(place)", "+120255501\(place)").status == 201)
-            }
-            try cluster.awaitDials(["unknown"], of: "va_19", [])
-            #expect(try cluster.redial("va_19", key: "a").status == 201)
-            try cluster.awaitDials(["unknown", "unknown"], of: "va_19", [])
-        }
-    }
 }

@@ -66,12 +66,10 @@ struct DisputeTests {
     }
 
     @Test(
-        "a second sender without a key learns the state, and only another outcome is a dispute",
-        arguments: [FeatureLevel.seven, .newest]
+        "a second sender without a key learns the state, and only another outcome is a dispute"
     )
-    func sharedKey(level: FeatureLevel) throws {
+    func sharedKey() throws {
         try withCluster(starts: false) { cluster in
-            cluster.supportedLevel = level
             try cluster.startWithClients()
             try cluster.ask("va_1", flow: "app")
             try cluster.report("va_1", Self.verified)
@@ -79,7 +77,7 @@ struct DisputeTests {
             for (body, disputes) in [(otherChannel, 0), (Self.rejected, 1), (Self.rejected, 1)] {
                 let response = try cluster.report(as: "shop", "va_1", body)
                 #expect(response.status == 422)
-                #expect(response.text.contains(#""state":"verified""#) == (level > .seven))
+                #expect(response.text.contains(#""state":"verified""#))
                 #expect(try cluster.disputes().count == disputes)
             }
         }
@@ -109,24 +107,22 @@ struct DisputeTests {
 
     @Test(
         "a key that answers no prompt is said to be ignored",
-        arguments: [FeatureLevel.seven, .newest],
-        [["9", "answered", "ended"], ["ended", "answered", "1"], ["cancel", "9"]]
+        arguments: [["9", "answered", "ended"], ["ended", "answered", "1"], ["cancel", "9"]]
     )
-    func ignoredKey(level: FeatureLevel, order: [String]) throws {
+    func ignoredKey(order: [String]) throws {
         func body(_ step: String) -> String {
             step.count == 1
                 ? #"{"event":"digits","call":"c","sequence":1,"digits":"\#(step)"}"#
                 : #"{"event":"\#(step)","call":"c"}"#
         }
         try withCluster(starts: false) { cluster in
-            cluster.supportedLevel = level
             try cluster.startWithClients()
             try cluster.pay("va_1")
             let responses = try order.map { try cluster.report("va_1", body($0)) }
             cluster.replicas.run(for: .seconds(31))
             for (step, first) in zip(order, responses) {
                 #expect(
-                    first.text.contains(#""ignored":true"#) == (step.count == 1 && level > .seven)
+                    first.text.contains(#""ignored":true"#) == (step.count == 1)
                 )
                 #expect(try cluster.report("va_1", body(step), at: 2).body == first.body)
             }

@@ -58,7 +58,7 @@ struct FindingCauseTests {
     @Test("an old release that is readmitted after the finish is told to upgrade, not to wait")
     func readmittedAfterFinish() throws {
         try withCluster { cluster in
-            try cluster.readmitEmptyNode(supporting: .seven)
+            try cluster.readmitEmptyNode(supporting: .belowFloor)
             let outdated = try #require(try cluster.finding(.nodeOutdated))
             #expect(outdated.text.hasPrefix("node 3 runs ") && outdated.severity == .warning)
             #expect(try cluster.finding(.nodeUnhealthy)?.remedy.hasPrefix("upgrade it") == true)
@@ -68,41 +68,39 @@ struct FindingCauseTests {
         }
     }
 
-    @Test("an ordinary upgrade is a note, and an old release can still join")
+    @Test("an old release can still join before the finish, which leaves the level as it is")
     func readmittedBeforeFinish() throws {
         try withCluster(starts: false) { cluster in
-            try cluster.start([1, 2, 3], supporting: .seven)
-            try cluster.awaitReady()
+            try cluster.startBelowFloor()
             try cluster.start([1, 2], supporting: .newest)
-            try cluster.awaitReady()
-            try cluster.readmitEmptyNode(supporting: .seven)
-            try cluster.awaitReady()
-            #expect(try cluster.finding(.nodeOutdated) == nil)
-            #expect(try cluster.finding(.upgradeUnfinished)?.severity == .note)
-            #expect(try cluster.activeLevel() == 7)
+            try cluster.awaitUnfinishedUpgrade()
+            for level in [FeatureLevel.belowFloor, .newest] {
+                try cluster.readmitEmptyNode(supporting: level)
+                try cluster.awaitUnfinishedUpgrade()
+                #expect(try cluster.finding(.nodeOutdated) == nil)
+                #expect(try cluster.activeLevel() == FeatureLevel.belowFloor.number)
+            }
         }
     }
 
     @Test(
-        "a cluster that was founded with an outdated host warns, and activates no level by itself"
+        "a cluster that was founded with an outdated host says so, and activates no level by itself"
     )
     func foundedWithOutdatedHost() throws {
         var hasNewNodeLed = false
         for old in 1...3 {
             try withCluster(starts: false) { cluster in
                 for node in cluster.numbers {
-                    try cluster.start([node], supporting: node == old ? .seven : .newest)
+                    try cluster.start([node], supporting: node == old ? .belowFloor : .newest)
                 }
                 // An old leader activates its own level.
                 guard try cluster.leader() != old else { return }
                 hasNewNodeLed = true
+                try cluster.awaitUnfinishedUpgrade()
                 let found = try #require(try cluster.finding(.upgradeUnfinished))
-                #expect(found.severity == .warning)
-                #expect(found.text.contains("node \(old) runs "))
-                #expect(found.text.contains("at level 1,"))
+                #expect(found.severity == .critical && found.text.contains("level 1,"))
                 try cluster.start([old], supporting: .newest)
-                try cluster.awaitReady()
-                #expect(try cluster.finding(.upgradeUnfinished)?.severity == .warning)
+                try cluster.awaitUnfinishedUpgrade()
                 #expect(try cluster.activeLevel() == 1)
             }
         }

@@ -83,15 +83,6 @@ struct LockCeilingTests {
         }
     }
 
-    @Test("every lock ends until the upgrade is finished")
-    func olderLevel() throws {
-        try withCluster(nodes: 1, starts: false) { cluster in
-            cluster.supportedLevel = .eight
-            try cluster.startWithCeiling(isShared: false)
-            for _ in 0..<4 { #expect(try cluster.lockAndWait()) }
-        }
-    }
-
     @Test("a subject shows the flow whose max_attempts refuses it, until the refusal's time")
     func attemptLimit() throws {
         try withCluster(nodes: 1) { cluster in

@@ -26,12 +26,10 @@ struct NextStepTests {
     }
 
     @Test(
-        "a fraction of a currency without minor units has a warning from level 7 on",
-        arguments: [FeatureLevel.six, .seven]
+        "a fraction of a currency without minor units has a warning "
     )
-    func fraction(level: FeatureLevel) throws {
+    func fraction() throws {
         try withCluster(nodes: 1, starts: false) { cluster in
-            cluster.supportedLevel = level
             let flow =
                 "kind: 'approve', on_machine: 'continue', decimal_mark: '.', prompt: 'Pay {amount}?'"
             try cluster.start(flows: "marked: { \(flow) }")
@@ -41,7 +39,7 @@ struct NextStepTests {
             {
                 let body = #"{"flow":"marked","variables":{"amount":"\#(amount)"}}"#
                 let open = try cluster.open("a\(number)", at: 1, body: body)
-                let warns = level == .seven && doubtful.contains(amount)
+                let warns = doubtful.contains(amount)
                 #expect(
                     open.status == 201 && open.text.contains("no minor unit") == warns,
                     "\(open.text)"

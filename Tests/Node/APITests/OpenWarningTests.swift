@@ -46,16 +46,6 @@ struct OpenWarningTests {
         }
     }
 
-    @Test("an attempt of the previous level gets the bytes of the previous release")
-    func previousLevel() throws {
-        try withCluster(nodes: 1, starts: false) { cluster in
-            cluster.supportedLevel = .seven
-            try cluster.startWithClients()
-            let opened = try cluster.open("va_1?flow=login", at: 1, body: "{}")
-            #expect(opened.status == 201 && !opened.text.contains("warnings"))
-        }
-    }
-
     @Test("a refusal names the next step")
     func refusals() throws {
         try withCluster(nodes: 1, starts: false) { cluster in

@@ -36,12 +36,10 @@ extension VirtualCluster {
 struct RestoreTests {
     @Test(
         "gets a new origin, and marks just the attempts that were open",
-        arguments: [1, 3],
-        [2, 6, 7]
+        arguments: [1, 3]
     )
-    func marks(nodes: Int, level: UInt8) throws {
+    func marks(nodes: Int) throws {
         try withCluster(nodes: nodes, starts: false) { cluster in
-            cluster.supportedLevel = FeatureLevel(level)
             try cluster.restart()
             try cluster.addOutcomes(0..<5)
             for attempt in ["va_5", "late"] {
@@ -50,7 +48,6 @@ struct RestoreTests {
             let (copies, before) = (cluster.copies(), try cluster.feedPage())
             try cluster.cancel("va_5")
 
-            cluster.supportedLevel = .newest
             cluster.put(copies)
             try cluster.restart()
             let origin = try cluster.feedPage().origin
@@ -75,7 +72,6 @@ struct RestoreTests {
                 #expect(try cluster.get("/v1/summary?by=cause", at: node).text.contains(cause))
                 let point = cluster.replicas.look(node - 1) { $0.machine.restores.newest } ?? nil
                 #expect(point?.sequence == 5 && point?.openAttempts == 2)
-                #expect(cluster.replicas.look(node - 1) { $0.machine.level.number } == level)
             }
         }
     }
@@ -87,19 +83,16 @@ struct RestoreTests {
     )
     func newestWins(newest: Int, areOthersEmpty: Bool) throws {
         try withCluster(starts: false) { cluster in
-            cluster.supportedLevel = .six
             try cluster.restart()
             var disks = cluster.copies().map { areOthersEmpty ? MemoryDisk() : $0 }
             try cluster.addOutcomes(0..<3)
             disks[newest] = cluster.copies()[newest]
             let before = try cluster.feedPage()
-            cluster.supportedLevel = .newest
             cluster.put(disks)
             try cluster.restart()
             for node in cluster.numbers {
                 let page = try cluster.feedPage(at: node)
                 #expect(page.items == before.items && page.origin != before.origin)
-                #expect(cluster.replicas.look(node - 1) { $0.machine.level } == .six)
             }
         }
     }
@@ -122,18 +115,6 @@ struct RestoreTests {
         }
     }
 
-    @Test("a replica that takes the restore entry for a plain no-op gets another state hash")
-    func olderReplay() {
-        var newer = StateMachine()
-        var older = StateMachine()
-        newer.activate(.six, at: EntryIndex(1), time: LogTime(milliseconds: 1))
-        older.activate(.six, at: EntryIndex(1), time: LogTime(milliseconds: 1))
-        newer.applyRestore(at: EntryIndex(2), time: LogTime(milliseconds: 1))
-        older.applyNothing(at: EntryIndex(2), time: LogTime(milliseconds: 1))
-        let hashes = [newer.digest.fingerprint, older.digest.fingerprint]
-        #expect(hashes[0] != hashes[1])
-    }
-
     @Test("a directory that may move keeps the origin and marks nothing", arguments: [1, 3])
     func mayMove(nodes: Int) throws {
         try withCluster(nodes: nodes) { cluster in
@@ -150,14 +131,13 @@ struct RestoreTests {
     @Test("beside an older release, which would ignore the restore, all nodes keep one origin")
     func olderRelease() throws {
         try withCluster(starts: false) { cluster in
-            cluster.supportedLevel = .six
-            try cluster.restart()
+            try cluster.startBelowFloor()
             let origin = try cluster.feedPage().origin
             cluster.put([cluster.copies()[0], MemoryDisk(), MemoryDisk()])
             try cluster.start(3)
             cluster.supportedLevel = .newest
             for node in 1...2 { try cluster.start(node) }
-            try cluster.awaitReady()
+            cluster.replicas.run(for: .seconds(5))
             for node in cluster.numbers { #expect(try cluster.feedPage(at: node).origin == origin) }
         }
     }

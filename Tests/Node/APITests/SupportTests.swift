@@ -45,13 +45,11 @@ extension VirtualCluster {
 struct SupportTests {
     @Test(
         "the list has the disputed attempts and no others, from memory and from data files",
-        arguments: [FeatureLevel.two, .newest],
-        [false, true]
+        arguments: [false, true]
     )
-    func disputes(level: FeatureLevel, usesFiles: Bool) throws {
-        var random = SeededGenerator(seed: UInt64(level.number))
+    func disputes(usesFiles: Bool) throws {
+        var random = SeededGenerator(seed: 9)
         try withCluster(starts: false) { cluster in
-            cluster.supportedLevel = level
             if usesFiles { cluster.useDataFiles() }
             try cluster.startWithClients()
             let attempts = (0..<120).map { "\(random.chance(percent: 30) ? "app" : "login")_\($0)" }
@@ -86,7 +84,7 @@ struct SupportTests {
                 }
             }
             cluster.replicas.run(for: .seconds(5))
-            for attempt in attempts.suffix(15) where level > .two {
+            for attempt in attempts.suffix(15) {
                 _ = try cluster.send(as: "oncall", "POST", "/v1/attempts/\(attempt)/erase")
             }
             let expected = try attempts.reversed().filter {

@@ -15,12 +15,10 @@ struct TypedEntryTests {
 
     @Test(
         "only the right entry and its retries pass",
-        arguments: ["otp", "login", "pin"],
-        [FeatureLevel.eight, .newest]
+        arguments: ["otp", "login", "pin"]
     )
-    func entries(flow: String, level: FeatureLevel) throws {
+    func entries(flow: String) throws {
         try withCluster(starts: false) { cluster in
-            cluster.supportedLevel = level
             try cluster.configureChecker()
             cluster.checker.service.handle = { $0.answer(right: $0.digits == "482913") }
             try cluster.start(flows: "pin: { kind: 'code', checker: 'bank' }")
@@ -41,7 +39,7 @@ struct TypedEntryTests {
             try expectNoPass(["", "111111"], round: "early")
             let right = try cluster.type("482913", key: "right")
             #expect(
-                right.contains("verdict_proof") && right.contains(Self.mark) == (level > .eight)
+                right.contains("verdict_proof") && right.contains(Self.mark)
             )
             for round in ["early", "late"] {
                 try expectNoPass(["", "111111", "482913"], round: round)
@@ -55,7 +53,7 @@ struct TypedEntryTests {
                 at: 1,
                 token: cluster.document.tokens.operate
             )
-            try expectNoPass(level > .eight ? ["", "111111"] : [""], round: "erased")
+            try expectNoPass(["", "111111"], round: "erased")
         }
     }
 
@@ -74,12 +72,10 @@ struct TypedEntryTests {
     }
 
     @Test(
-        "an open warns of a target that already has a proof",
-        arguments: [FeatureLevel.eight, .newest]
+        "an open warns of a target that already has a proof"
     )
-    func oldProof(level: FeatureLevel) throws {
+    func oldProof() throws {
         try withCluster(nodes: 1, starts: false) { cluster in
-            cluster.supportedLevel = level
             try cluster.startAll()
             for (number, query) in [
                 "verdict_proof=x", "a=b&verdict_proof=x", "verdict%5Fproof=x",
@@ -93,13 +89,13 @@ struct TypedEntryTests {
                 #expect(first.status == 201)
                 #expect(
                     first.text.contains("targets.rejected already has")
-                        == (number < 2 && level > .eight)
+                        == (number < 2)
                 )
                 #expect(
                     (first.headers.first("verdict-warning") ?? "").contains(
                         "targets.rejected already has"
                     )
-                        == ([2, 3].contains(number) && level > .eight)
+                        == [2, 3].contains(number)
                 )
                 #expect(try cluster.open("va_\(number)", at: 1, body: body).body == first.body)
             }

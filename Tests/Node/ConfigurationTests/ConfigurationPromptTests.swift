@@ -38,7 +38,7 @@ struct ConfigurationPromptTests {
     }
 
     @Test(
-        "each region hears its own name of the pound key, from level 8 on",
+        "each region hears its own name of the pound key",
         arguments: [
             ("en-GB", "hash key"), ("en-US", "pound key"), ("es-MX", "gato"), ("fr-CA", "carré"),
             ("pt-PT", "cardinal"), ("pt-BR", "sustenido"),
@@ -47,17 +47,6 @@ struct ConfigurationPromptTests {
     func poundKey(language: String, name: String) throws {
         let flow = try flow("kind: 'approve', drawn_digits: 3, language: '\(language)'")
         #expect(flow.definition.speech(.entry).text.contains(name))
-        let released = flow.levelSevenDefinitions[0].speech(.entry).text
-        #expect(released.contains(/pound key|almohadilla|dièse|sustenido/))
-    }
-
-    @Test("an older level keeps the unheard retry prompt, which is part of the digest")
-    func releasedDigest() throws {
-        let own = try flow("kind: 'approve', drawn_digits: 3, prompt: 'Pay with {drawn_digits}.'")
-        let builtIn = try flow("kind: 'approve', drawn_digits: 3")
-        #expect(
-            own.levelSevenDefinitions[0].retryPrompt == builtIn.levelSevenDefinitions[0].retryPrompt
-        )
     }
 
     @Test("a speak flow's own prompts keep their words")
@@ -67,8 +56,6 @@ struct ConfigurationPromptTests {
         let whole = try flow(own).definition
         #expect(whole.speech(.first).text == "Hello." && !whole.hasEntryPrompt)
         #expect(whole.speech(.code).text == "It is {code}." && whole.speech(.replay).text.isEmpty)
-        let released = try flow("\(own), entry_prompt: 'Press 1.'").levelSevenDefinitions[0]
-        #expect(released.speech(.first).text == "Hello. Press 1." && !released.hasEntryPrompt)
     }
 
     @Test("the operator is told which languages Asterisk's voice may lack")
@@ -239,7 +226,6 @@ struct ConfigurationPromptTests {
         let flow = try flow(settings).definition
         #expect(flow.speech(.retry).audio == "https://a.example/1.mp3")
         #expect(flow.words(.first, variables: []) == "Press 1.")
-        #expect(flow.reduced(to: .two).speech(.first).audio.isEmpty)
     }
 
     @Test(

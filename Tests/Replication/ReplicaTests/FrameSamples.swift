@@ -98,9 +98,8 @@ enum FrameSamples {
                 .webhooks([
                     .init(
                         name: "crm",
-                        states: [.verified, .rejected],
                         flows: .init(["login", "pay"])
-                    ), .init(name: "alerts/desk", states: [], flows: .all),
+                    ), .init(name: "alerts/desk", flows: .all),
                 ])
             ),
             .message(

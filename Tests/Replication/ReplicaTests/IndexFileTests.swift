@@ -288,7 +288,7 @@ struct IndexFileTests {
         cluster.cutOff(2)
         try cluster.open("new", at: 0)
         let id = Example.id("new")
-        var handler = RequestHandler(id, context: 7000, arrivedAt: cluster.now)
+        var handler = RequestHandler(.read, of: id, context: 7000, arrivedAt: cluster.now)
         _ = cluster.with(2) { handler.admit(&$0, at: cluster.now) }
         cluster.run(atMost: .seconds(1)) { cluster.loaded[7000] == true }
         let callback = Example.callback("new", .digits, digits: Example.right)

@@ -23,7 +23,7 @@ extension Cluster {
         try cluster.lead(with: 0, among: Array(0..<Int(founders)))
         try #require(
             cluster.run(atMost: .seconds(10)) {
-                cluster.look(0) { $0.machine.level > .one } == true
+                cluster.look(0) { $0.machine.level > .initial } == true
             }
         )
         return cluster

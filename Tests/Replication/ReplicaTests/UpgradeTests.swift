@@ -3,10 +3,10 @@ import Journal
 import Raft
 import Replica
 import Testing
-@testable import Verification
+import Verification
 
 extension Release {
-    fileprivate static let old = Release(level: .eight, major: 0, minor: 8, patch: 0)
+    fileprivate static let old = Release(level: FeatureLevel(8), major: 0, minor: 8, patch: 0)
 }
 
 @Suite("a level is activated only where every member supports it")
@@ -82,7 +82,7 @@ struct UpgradeTests {
         #expect(blockers.map(\.node) == [NodeID(3)] && blockers[0].release == .old)
         for release in [Release.current, .old, .current] {
             try restart(2, as: release, releases, cluster)
-            #expect(levels(cluster) == [.one, .one, .one])
+            #expect(levels(cluster) == [.initial, .initial, .initial])
         }
         let follower = (try cluster.awaitLeader() + 1) % 3
         #expect(finish(at: follower, cluster) == [])
@@ -115,7 +115,7 @@ struct UpgradeTests {
         try cluster.start(2)
         cluster.heal()
         cluster.run(for: .seconds(3))
-        #expect(levels(cluster) == [.newest, .newest, .one])
+        #expect(levels(cluster) == [.newest, .newest, .initial])
         #expect(
             cluster.notices.contains { $0.node == 2 && $0.notice == .levelUnsupported(.newest) }
         )
@@ -135,10 +135,10 @@ struct UpgradeTests {
         let cluster = try cluster(Releases([.current, .current, .old]))
         guard case .open(var open) = Example.open("va_1") else { return }
         var flow = Example.flow
-        (open.level, flow.call) = (.one, nil)
+        (open.level, flow.call) = (.initial, nil)
         try cluster.perform(.open(open), definition: flow, at: 0)
         var digits = Example.callback("va_1", .digits, sequence: 1, digits: Example.right)
-        digits.level = .two
+        digits.level = .floor
         _ = try cluster.submit(.callback(digits), at: 0)
         cluster.run(for: .milliseconds(300))
         #expect(cluster.look(0) { $0.machine.counters.undecodable } == 1)

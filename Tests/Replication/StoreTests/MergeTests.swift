@@ -51,7 +51,7 @@ struct MergeTests {
     func partlyExpired() throws {
         var life = Life()
         life.index += 1
-        life.machine.activate(.six, at: EntryIndex(life.index), time: life.machine.time)
+        life.machine.activate(.newest, at: EntryIndex(life.index), time: life.machine.time)
         life.apply(.settings(RetentionSettings(retentionSeconds: 1000, forgetAfterSeconds: nil)))
         life.pass(seconds: 1000)
         for number in 0...1 {

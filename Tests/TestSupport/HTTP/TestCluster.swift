@@ -51,6 +51,15 @@ extension TestCluster {
     }
 
     /// Whether a node's metrics have this line.
+    /// Waits until every node has caught up with a cluster that is below the floor.
+    func awaitUnfinishedUpgrade() throws {
+        for node in numbers {
+            try eventually("node \(node) asks for the upgrade", on: clock) {
+                (try? get("/readyz", at: node, token: nil))?.text.contains("upgrade finish") == true
+            }
+        }
+    }
+
     func hasMetric(_ sample: String, at node: Int) throws -> Bool {
         try get("/metrics", at: node, token: nil).text.contains("\n\(sample)\n")
     }

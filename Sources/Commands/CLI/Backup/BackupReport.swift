@@ -40,6 +40,11 @@ package enum BackupReport {
             "log        \(backup.entries) entries through \(manifest.entry.index)",
             "open       \(RestoreText.openAttempts(at: point))",
         ]
+        if manifest.level < FeatureLevel.floor.number {
+            lines.append(
+                "level      \(manifest.level); the nodes verify nobody until you run verdict upgrade finish"
+            )
+        }
         if cluster == manifest.cluster {
             lines.append(
                 "The new cluster has the same name as the original: never let their nodes connect."

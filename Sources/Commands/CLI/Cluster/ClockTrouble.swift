@@ -1,5 +1,6 @@
 import Client
 import Findings
+import Verification
 
 /// What `verdict status --json` says while log time and the clocks differ.
 struct ClockTrouble: Encodable, Sendable {
@@ -10,7 +11,7 @@ struct ClockTrouble: Encodable, Sendable {
     init?(_ view: ClusterView) {
         log_time_lead_ms = view.log_time_lead_ms ?? 0
         retention_delay_seconds = view.retention_delay_seconds ?? 0
-        needs_upgrade = view.level ?? 1 < 6
+        needs_upgrade = view.level ?? 1 < FeatureLevel.floor.number
         guard log_time_lead_ms > 0 || retention_delay_seconds >= Diagnosis.notableDelaySeconds
         else { return nil }
     }

@@ -32,7 +32,7 @@ package struct AsteriskProvider: Provider {
             throw .unauthenticated(.signatureMismatch)
         }
         if request.method != .get { try TwilioSignature.checkBoundary(form) }
-        return try TwilioRequest(request: request, form: form, level: context.level)
+        return try TwilioRequest(request: request, form: form)
             .read(signer: signer, marksTimeouts: true)
     }
 

@@ -46,8 +46,7 @@ package struct BandwidthProvider: Provider {
         let signer = try authenticate(request, in: context)
         var report = try report(
             JSONFields(posted: request),
-            isStep: StepQuery.isHandedOut(request),
-            context.rules
+            isStep: StepQuery.isHandedOut(request)
         )
         report.signer = signer
         return report
@@ -91,7 +90,7 @@ package struct BandwidthProvider: Provider {
     ]
 
     /// A request to a step's URL wants a document, unless the call has ended.
-    private func report(_ fields: JSONFields, isStep: Bool, _ rules: Rules) throws(CallbackError)
+    private func report(_ fields: JSONFields, isStep: Bool) throws(CallbackError)
         -> CallReport
     {
         guard let type = try fields.text("eventType") ?? (isStep ? "redirect" : nil) else {
@@ -120,7 +119,7 @@ package struct BandwidthProvider: Provider {
         // The tone is a mailbox's beep.
         let isMachine =
             detected == "answering-machine"
-            || detected == "tone-detected" && rules.endsDetectedMachines
+            || detected == "tone-detected"
         report.answeredBy = isMachine ? .machine : detected == "human" ? .human : nil
         return report
     }

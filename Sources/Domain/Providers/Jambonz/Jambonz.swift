@@ -46,15 +46,14 @@ package struct JambonzProvider: Provider {
         try context.checkAge(ofSignature: times[0])
         var report = try report(
             JSONFields(posted: request),
-            isStep: StepQuery.isHandedOut(request),
-            context.rules
+            isStep: StepQuery.isHandedOut(request)
         )
         report.signer = signer
         return report
     }
 
     /// The call hook and the status hook have the same fields, so a live call's status may get verbs, which are ignored.
-    private func report(_ fields: JSONFields, isStep: Bool, _ rules: Rules) throws(CallbackError)
+    private func report(_ fields: JSONFields, isStep: Bool) throws(CallbackError)
         -> CallReport
     {
         var report = CallReport(
@@ -64,7 +63,7 @@ package struct JambonzProvider: Provider {
         if !isStep, let type = try fields.text("type"), type.hasPrefix("amd_") {
             report.answeredBy =
                 type == "amd_machine_detected"
-                    || type == "amd_tone_detected" && rules.endsDetectedMachines
+                    || type == "amd_tone_detected"
                 ? .machine : type == "amd_human_detected" ? .human : nil
             report.kind = report.answeredBy == nil ? .other : .detection
             return report
@@ -102,10 +101,10 @@ package struct JambonzProvider: Provider {
         func verbName(_ speech: Speech) -> String { speech.recording == nil ? "say" : "play" }
         func say(_ speech: Speech, _ json: inout JSONText) {
             if let url = speech.recording { return json.member("url", url) }
-            let speech = script.level.rules.fitsSpeechToPlatforms ? speech.withoutMarkup : speech
+            let speech = speech.withoutMarkup
             json.member(
                 "text",
-                script.level.rules.protectsSpeech && Self.startsLikeURL(speech.text)
+                Self.startsLikeURL(speech.text)
                     ? ". " + speech.text : speech.plainText
             )
             // Only a `say` without a synthesizer inherits the label of the application's credential.

@@ -104,7 +104,7 @@ package struct PlivoProvider: Provider {
     package func render(_ script: CallScript) -> Response {
         func speak(_ speech: Speech, _ xml: inout XMLText) {
             if let url = speech.recording { return xml.element("Play", text: url) }
-            for text in speech.parts(script.level.rules) {
+            for text in speech.parts {
                 xml.element(
                     "Speak",
                     ["language": speech.language, "voice": speech.voiceName],

@@ -35,8 +35,7 @@ extension Provider {
         }
         callback.signer = report.signer
         callback.dial = reader.dial
-        callback.level = context.level
-        if context.rules.recordsCallDetails { callback.answeredBy = report.answeredBy }
+        callback.answeredBy = report.answeredBy
         if callback.wantsDocument { callback.calledOrigin = reader.origin }
         if traits.needsAbsoluteURLs { callback.publicOrigin = callback.calledOrigin }
         return callback
@@ -140,17 +139,16 @@ private struct CallbackReader {
         case .progress(let status): return progress(status)
         case .detection:
             // A beep can follow the result "human", and must not pass for its repeat.
-            let mayBeSecond = traits.detectionInterrupts && context.rules.endsDetectedMachines
-            callback.label = mayBeSecond && report.answeredBy == .human ? "human" : "detection"
-            callback.isIgnored = !context.rules.recordsCallDetails
-            callback.wantsDocument = traits.runsDetectionResponse && context.rules.followsDetection
+            callback.label =
+                traits.detectionInterrupts && report.answeredBy == .human ? "human" : "detection"
+            callback.wantsDocument = traits.runsDetectionResponse
         case .other: callback.isIgnored = true
         case .request:
             do { callback = try documentRequest() } catch {
                 // A caller is on the line: the call is told its current step.
                 callback = NormalizedCallback(call: report.call, event: .poll, wantsDocument: true)
                 if case .malformed(let field, _) = error { callback.unreadableField = field }
-                if context.rules.countsEverySilence { continueUnreadable(&callback) }
+                continueUnreadable(&callback)
             }
             callback.isLastResort =
                 callback.wantsDocument && (report.failedURL != nil || isMarkedFallback)
@@ -176,9 +174,9 @@ private struct CallbackReader {
     }
 
     private func progress(_ reported: CallStatus) -> NormalizedCallback {
-        let isDeclined = report.isDeclined && reported.end != nil && context.rules.mergesCallReports
+        let isDeclined = report.isDeclined && reported.end != nil
         let needsRing =
-            context.rules.declinesNeedRing && traits.reportsRinging && reported.end != .busy
+            traits.reportsRinging && reported.end != .busy
         let status = isDeclined ? .ended(needsRing ? .declined : .busy) : reported
         var callback = NormalizedCallback(
             call: report.call,
@@ -198,9 +196,6 @@ private struct CallbackReader {
     private func documentRequest() throws(CallbackError) -> NormalizedCallback {
         if let field = report.unreadableField {
             throw .malformed(field: field, detail: "unreadable")
-        }
-        guard context.rules.tellsRequestsApart else {
-            return try step(try ownQuery() ?? Form(pairs: []))
         }
         if let end = report.end {
             // The call has ended during a verb; a gather's digits still count.
@@ -245,7 +240,7 @@ private struct CallbackReader {
     /// The paths at which the call may have reached this attempt.
     private var ownPaths: [String] {
         let own = String(request.path)
-        guard context.rules.tellsRequestsApart, let attempt = context.attempt else { return [own] }
+        guard let attempt = context.attempt else { return [own] }
         return [own, "/v1/callbacks/\(name)"] + paths(of: attempt)
     }
 
@@ -264,7 +259,7 @@ private struct CallbackReader {
             wantsDocument: true
         )
         callback.hold = query.first("held").flatMap(HoldHistory.init)
-        if query.count(StepQuery.agent) > 0, context.rules.hasAgents {
+        if query.count(StepQuery.agent) > 0 {
             // If it cannot be recorded or granted, the call ends as after its last silence.
             (callback.event, callback.pollNumber) = (.agent, Dialogue.maxSilentPolls + 1)
             return callback
@@ -276,17 +271,17 @@ private struct CallbackReader {
             callback.digitsDigest = bytes
             callback.terminator = StepQuery.terminator(in: query)
             callback.repeatsFraudKey =
-                query.count(StepQuery.fraudKeys) > 0 && context.rules.toleratesPauses
+                query.count(StepQuery.fraudKeys) > 0
             callback.shape = try query.number("shape").flatMap {
                 DigitsShape(rawValue: UInt8(clamping: $0))
             }
             return callback
         }
         if let digits = report.digits, !digits.isEmpty, poll == nil,
-            !(context.rules.ignoresLetterTones && digits.bytes.contains(where: \.isLetterTone))
+            !digits.bytes.contains(where: \.isLetterTone)
         {
             guard let shape = DigitsShape(of: digits.bytes),
-                digits.bytes.allSatisfy({ $0.isDigit || "*#ABCD".utf8.contains($0) })
+                digits.bytes.allSatisfy({ $0.isDigit || "*#".utf8.contains($0) })
             else { throw .malformed(field: "Digits", detail: "not 1 to 32 keys of a telephone") }
             callback.digits = digits
             callback.shape = shape
@@ -304,8 +299,7 @@ private struct CallbackReader {
         callback.event = poll != nil || step != nil ? .poll : .answered
         callback.sequence = nil
         let silent = try query.number("silent")
-        let isFirstSilence = step != nil && context.rules.countsEverySilence
-        callback.pollNumber = UInt32(poll ?? silent ?? (isFirstSilence ? 1 : 0))
+        callback.pollNumber = UInt32(poll ?? silent ?? (step != nil ? 1 : 0))
         return callback
     }
 }

@@ -9,14 +9,14 @@ extension Speech {
     var recording: String? { audio.isEmpty ? nil : audio }
 
     /// Twilio takes 4,500 characters after URL encoding, and Plivo 3,000; parts end between words if they can.
-    func parts(_ rules: Rules) -> [String] {
+    var parts: [String] {
         let limit = 1400
-        guard text.utf8.count > limit, rules.fitsSpeechToPlatforms else { return [text] }
+        guard text.utf8.count > limit else { return [text] }
         var (parts, rest) = ([String](), Array(text.utf8)[...])
         while rest.count > limit {
             let candidates = rest.prefix(limit + 1).dropFirst()
             func isInNumber(_ at: Int) -> Bool {
-                rules.keepsNumbersWhole && rest[at - 1].isDigit && at + 1 < rest.endIndex
+                rest[at - 1].isDigit && at + 1 < rest.endIndex
                     && rest[at + 1].isDigit
             }
             let places = candidates.indices.filter { !isInNumber($0) }

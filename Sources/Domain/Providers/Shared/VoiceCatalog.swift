@@ -1,6 +1,6 @@
 /// The languages and voices that a platform lists.
 ///
-/// Responses of level 3 depend on these tables. Once that level is released, a changed entry needs a new level.
+/// A retry's bytes depend on these tables, so a changed entry needs a new feature level.
 struct VoiceCatalog: Sendable {
     struct Entry: Sendable {
         let language: SpokenLanguage

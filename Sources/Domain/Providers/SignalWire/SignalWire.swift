@@ -37,7 +37,7 @@ package struct SignalWireProvider: Provider {
                 continue
             }
             if request.method != .get { try TwilioSignature.checkBoundary(form) }
-            var report = try TwilioRequest(request: request, form: form, level: context.level)
+            var report = try TwilioRequest(request: request, form: form)
                 .read(signer: signer)
             report.origin = origin
             return report

@@ -36,11 +36,11 @@ package struct TelnyxProvider: Provider {
             throw .unauthenticated(.signatureMismatch)
         }
         let form = try Form(posted: request)
-        var report = try TwilioRequest(request: request, form: form, level: context.level).read(
+        var report = try TwilioRequest(request: request, form: form).read(
             signer: signer
         )
         // Synchronous machine detection reports its result in a status callback.
-        if context.rules.followsDetection, report.kind == .progress(.answered),
+        if report.kind == .progress(.answered),
             form.count("AnsweredBy") > 0
         {
             report.kind = .detection

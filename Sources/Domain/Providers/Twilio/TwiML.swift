@@ -48,7 +48,7 @@ enum TwiML {
             if playsRecordings, let url = speech.recording {
                 return xml.element("Play", text: link(url))
             }
-            for text in speech.parts(script.level.rules) where !text.isEmpty {
+            for text in speech.parts where !text.isEmpty {
                 xml.element(
                     "Say",
                     ["language": speech.language, "voice": speech.voiceName],

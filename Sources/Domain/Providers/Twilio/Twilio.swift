@@ -68,7 +68,7 @@ package struct TwilioProvider: Provider {
                 accounts.contains(where: { $0.utf8.elementsEqual(account) })
             else { throw .unauthenticated(.accountNotAllowed) }
         }
-        return try TwilioRequest(request: request, form: form, level: context.level).read(
+        return try TwilioRequest(request: request, form: form).read(
             signer: signed.signer,
             marksTimeouts: true
         )

@@ -9,15 +9,14 @@ internal import Verification
 struct TwilioRequest {
     let request: Request
     let form: Form
-    let level: FeatureLevel
 
     /// A request to a step's URL wants a document, whatever other fields it has.
     ///
     /// This parses the query, so conditions ask it last.
-    private var isStep: Bool { level.rules.tellsRequestsApart && StepQuery.isHandedOut(request) }
+    private var isStep: Bool { StepQuery.isHandedOut(request) }
 
     private var isFromCall: Bool {
-        level.rules.tellsRequestsApart && (isAtFallbackURL || form.count("Digits") > 0) || isStep
+        isAtFallbackURL || form.count("Digits") > 0 || isStep
     }
 
     /// Fields of callbacks about a recording, stream, transcription or conference; Twilio plays no response to them.
@@ -85,17 +84,15 @@ struct TwilioRequest {
         }
         _ = try form.single("ErrorUrl")
         var digits = try form.single("Digits")
-        if level.rules.tellsRequestsApart {
-            if Self.otherSubjects.contains(where: { form.count($0) > 0 }), !isStep { return }
-            // After a `<Record>`, `Digits` is the key that stopped the recording.
-            if form.count("RecordingUrl") > 0, try StepQuery.parse(request).count("step") == 0 {
-                digits = nil
-            }
-            if status == nil, digits?.isEmpty != false, !isAtFallbackURL, namesOtherResource,
-                !isStep
-            {
-                return
-            }
+        if Self.otherSubjects.contains(where: { form.count($0) > 0 }), !isStep { return }
+        // After a `<Record>`, `Digits` is the key that stopped the recording.
+        if form.count("RecordingUrl") > 0, try StepQuery.parse(request).count("step") == 0 {
+            digits = nil
+        }
+        if status == nil, digits?.isEmpty != false, !isAtFallbackURL, namesOtherResource,
+            !isStep
+        {
+            return
         }
         report.kind = .request
         report.digits = digits.map { Secret(bytes: $0) }

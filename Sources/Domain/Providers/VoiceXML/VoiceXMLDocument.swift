@@ -33,7 +33,7 @@ struct VoiceXMLDocument {
             }
         }
         // Last words stay queued after the return, where a key for the calling page would cut them short.
-        if gather != nil || next == nil && script.level.rules.protectsSpeech {
+        if gather != nil || next == nil {
             for index in prompts.indices { prompts[index].allowsBargeIn = false }
         }
         guard let speech = gather?.prompt else { return }
@@ -90,9 +90,7 @@ struct VoiceXMLDocument {
 
     /// A subdialog does not inherit the calling page's handlers, and the default one would end the call.
     private func catchErrors(_ xml: inout XMLText, with handler: (inout XMLText) -> Void) {
-        if script.level.rules.helpsPlatformsRecover {
-            xml.element("catch", ["event": "error"], content: handler)
-        }
+        xml.element("catch", ["event": "error"], content: handler)
     }
 
     /// A browser plays prompts and notices a hang-up only while it waits for input, so a pause is a field too.

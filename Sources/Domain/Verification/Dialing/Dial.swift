@@ -142,7 +142,7 @@ package struct DialingView: Hashable, Sendable {
 package struct PendingDial: Sendable {
     package let attempt: AttemptID
     package let flow: String
-    package let rules: Rules
+    let rules: Rules
     package let dial: Dial
     package let destination: Destination
     package let salt: Salt

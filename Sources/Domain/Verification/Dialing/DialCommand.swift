@@ -83,6 +83,29 @@ package struct DialCommand: Hashable, Sendable {
     }
 }
 
+extension DialCommand.Action {
+    /// Another call, on the terms that the attempt's record can store; `nil` if it can store no dials.
+    ///
+    /// A replica that kept more in memory would differ from one that has restarted.
+    package static func again(key: String, _ terms: DialTerms, in flow: FlowDefinition) -> Self? {
+        guard flow.rules.placesCalls else { return nil }
+        var stored = terms
+        if !flow.rules.limitsDialQueue { stored.queue = nil }
+        return .again(key: key, flow: flow.name, stored)
+    }
+
+    /// A claim, with the account only if the attempt's record can store it.
+    package static func claim(_ pending: PendingDial, carrier: String, account: Dial.Account?)
+        -> Self
+    {
+        .claim(
+            dial: pending.dial.number,
+            carrier: carrier,
+            account: pending.rules.bindsCallsToAccounts ? account : nil
+        )
+    }
+}
+
 /// The limit that has refused a call.
 package enum DialLimit: Hashable, Sendable {
     case perNumber(FlowLimits.Window)

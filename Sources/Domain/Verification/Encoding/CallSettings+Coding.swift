@@ -1,5 +1,8 @@
 extension Prompt {
-    package var level: FeatureLevel {
+    /// Whether `FlowDefinition.fingerprintBytes` has its text.
+    package var isInFingerprint: Bool { level == .two }
+
+    var level: FeatureLevel {
         switch self {
         case .replay, .keyedCode: .eight
         case .entry: .five
@@ -13,18 +16,19 @@ extension Prompt {
     }
 }
 
+extension FlowDefinition {
+    /// The part that every release encodes alike, by which nodes compare their settings during an upgrade.
+    package var fingerprintBytes: [UInt8] {
+        var flow = self
+        flow.call = call?.atLevelTwo
+        return flow.canonicalBytes
+    }
+}
+
 /// The members that each level has, and their bytes.
 extension CallSettings {
-    /// Without the settings that an older level lacks; `nil` at level 1.
-    package func reduced(to older: FeatureLevel) -> CallSettings? {
-        guard older < level else { return self }
-        guard older > .one else { return nil }
-        guard older < .three else {
-            var reduced = self
-            reduced.lower(to: older)
-            return reduced
-        }
-        var reduced = CallSettings(level: older) {
+    fileprivate var atLevelTwo: CallSettings {
+        var reduced = CallSettings(level: .two) {
             Speech(self[$0].text, language: self[$0].language, voice: self[$0].voice)
         }
         (reduced.timeoutSeconds, reduced.hangsUpOnMachine) = (timeoutSeconds, hangsUpOnMachine)

@@ -3,7 +3,6 @@ package enum FeedStream: String, Hashable, Sendable, CaseIterable {
     case outcomes, alerts
 
     /// The lowest level that has it.
-    package var level: FeatureLevel { self == .alerts ? .three : .two }
 }
 
 /// An event other than an outcome that other systems have to act on.
@@ -39,5 +38,12 @@ extension StateMachine {
             into: &entry
         )
         append(entry, to: .alerts, at: moment.time)
+    }
+}
+
+extension StateMachine {
+    /// False only for stored data that is older than the stream.
+    package func has(_ stream: FeedStream) -> Bool {
+        stream == .alerts ? clusterRules.hasAlerts : clusterRules.hasFeed
     }
 }

@@ -241,7 +241,6 @@ extension AttemptRecord {
             outcome: nil,
             counts: AttemptView.Counts()
         )
-        view.level = level
         if stated.contains(.generate) { view.generatedCode = generatedCode }
         if attemptRules.warnsOfOldProofs {
             view.targetsWithProof = targets.filter(\.hasProof).map(\.state)

@@ -21,8 +21,6 @@ package struct AttemptView: Hashable, Sendable {
     /// The retention time is over: only state, outcome and flow are still known.
     package var isCompact = false
     package var isErased = false
-    /// That of its open.
-    package var level = FeatureLevel.one
     /// Set if the open asked for one.
     package var generatedCode: GeneratedCode?
     /// The states whose target came with an earlier proof.

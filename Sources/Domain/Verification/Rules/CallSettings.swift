@@ -104,13 +104,6 @@ package struct CallSettings: Hashable, Sendable {
         set { speeches[Int(prompt.rawValue)] = newValue }
     }
 
-    /// Drops what the levels above `older` have added; it is at least level 3.
-    mutating func lower(to older: FeatureLevel) {
-        level = older
-        if !older.rules.hasEntriesForPeople { (drawnDigits, hasFullPrompt) = (0, false) }
-        speeches = Array(speeches.prefix(Prompt.all(at: older).count))
-    }
-
     fileprivate func has(_ prompt: Prompt) -> Bool { Int(prompt.rawValue) < speeches.count }
 }
 
@@ -158,10 +151,9 @@ extension FlowDefinition {
         rules.reservesKeys ? (fraudKey ?? "") + (agentKey ?? "") : ""
     }
 
-    /// Without the settings that an older level lacks; its digest is still to be set.
-    package func reduced(to level: FeatureLevel) -> FlowDefinition {
-        var older = self
-        older.call = call?.reduced(to: level)
-        return older
-    }
+    /// Whether generated codes and drawn digits do not begin with a reserved key either.
+    package var reservesFirstKey: Bool { rules.reservesFirstKey }
+
+    /// Whether the digest of a dialled number is the same for all its spellings.
+    package var hasCanonicalNumbers: Bool { rules.hasCallees }
 }

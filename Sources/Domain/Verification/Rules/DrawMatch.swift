@@ -14,13 +14,6 @@ package struct DrawMatch: Hashable, Sendable {
         (self.length, self.agentKeys) = (length, agentKeys)
     }
 
-    /// Without what a callback of that level cannot record.
-    package func reduced(to rules: Rules) -> DrawMatch {
-        let isRecorded = redrawnKey == 0 ? rules.hasEntriesForPeople : rules.reservesKeys
-        var match = isRecorded ? self : DrawMatch()
-        match.agentKeys = rules.reservesFirstKey ? agentKeys : 0
-        return match
-    }
 }
 
 extension FlowDefinition {

@@ -567,10 +567,6 @@ package struct StateMachine: ~Copyable {
         look(attempt) { $0.flow.definition }
     }
 
-    package func level(of attempt: AttemptID) -> FeatureLevel? {
-        look(attempt) { $0.flow.definition.level }
-    }
-
     /// The client that opened an attempt; level 1 records none, and retention removes it.
     package func opener(of attempt: AttemptID) -> String? {
         look(attempt) { $0.origin.client } ?? nil

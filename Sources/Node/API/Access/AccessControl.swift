@@ -114,10 +114,9 @@ struct AccessControl {
 
     // MARK: Signatures
 
-    /// A platform's request with a valid signature, read by the rules of `level`.
+    /// A platform's request with a valid signature.
     mutating func callback(
         in request: Request,
-        level: FeatureLevel,
         ignoresDigits: Bool,
         _ exchange: Exchange,
         _ replica: inout ReplicaNode,
@@ -130,7 +129,6 @@ struct AccessControl {
             origins: origins,
             keys: keys,
             now: clocks.cluster,
-            level: level,
             attempt: exchange.attempt,
             isAtFixedURL: exchange.route.kind == .inboundCallback
         )

@@ -62,7 +62,7 @@ extension Problem {
         self =
             switch refusal {
             case .notLeader(let known): .notLeader(leader: known?.number)
-            case .needsUpgrade: .upgradeNotFinished(.two, field: nil)
+            case .needsUpgrade: .upgradeNotFinished(.floor)
             case .notAMember: Problem(.unknownMember, "\(node) is not a member")
             case .changePending:
                 Problem(

@@ -132,8 +132,8 @@ struct WebhookRoutes {
         _ replica: inout ReplicaNode,
         at now: Instant
     ) throws(Problem) {
-        guard !replica.isServing || replica.machine.level >= endpoint.stream.level else {
-            throw .upgradeNotFinished(endpoint.stream.level, field: nil)
+        guard !replica.isServing || replica.machine.has(endpoint.stream) else {
+            throw .upgradeNotFinished(.floor)
         }
         let command = WebhookCommand(action, name: endpoint.stateName)
         try exchange.submit(.webhook(command), to: &replica, at: now)

@@ -19,9 +19,6 @@ package final class ConfiguredFlow: Sendable {
     /// `nil` if the flow declares no variables.
     let variableKinds: [String: VariableKind]?
     let decimalMark: Character?
-    let needsLevelFive: Bool
-    private let levelFourDefinitions: [FlowDefinition]
-    private let levelSevenDefinitions: [FlowDefinition]
 
     package init(_ flow: FlowSettings) {
         definition = flow.definition.withDigest
@@ -31,9 +28,6 @@ package final class ConfiguredFlow: Sendable {
         protections = flow.protections
         variableKinds = flow.variableKinds
         decimalMark = flow.decimalMark
-        needsLevelFive = flow.needsLevelFive
-        levelFourDefinitions = flow.levelFourDefinitions
-        levelSevenDefinitions = flow.levelSevenDefinitions
     }
 
     /// A flow that has nothing but its definition and its targets.
@@ -45,29 +39,12 @@ package final class ConfiguredFlow: Sendable {
         protections = FlowProtections()
         variableKinds = nil
         decimalMark = nil
-        needsLevelFive = false
-        levelFourDefinitions = []
-        levelSevenDefinitions = []
     }
 
-    /// The definition nearest to a language, without the settings that a level lacks.
+    /// The definition nearest to a language.
     ///
     /// A language without a translation gets the flow's own, so that a customer's locale cannot stop a verification.
-    func definition(in language: String?, at level: FeatureLevel) -> FlowDefinition {
-        let nearest = level.rules.hasCallSettings ? definition(in: language) : definition
-        guard nearest.level > level else { return nearest }
-        let merged = level.rules.hasEntryPrompts ? levelSevenDefinitions : levelFourDefinitions
-        let older = merged.first { $0.language == nearest.language } ?? nearest
-        return older.reduced(to: level).withDigest
-    }
-
-    /// Whether it has a protection or an exit that an attempt of level 2 would silently go without.
-    var needsLevelThree: Bool {
-        protections.limits != FlowLimits() || definition.call?.offersFraudKey == true
-            || definition.agentURL != nil || definition.checker != nil
-    }
-
-    private func definition(in language: String?) -> FlowDefinition {
+    func definition(in language: String?) -> FlowDefinition {
         guard let language else { return definition }
         let all = [definition] + translations
         if let exact = all.first(where: { $0.language.lowercased() == language.lowercased() }) {

@@ -12,7 +12,7 @@ package struct FlowPreview {
         throws(Problem)
     {
         let configured = ConfiguredFlow(settings)
-        let flow = configured.definition(in: language, at: .newest)
+        let flow = configured.definition(in: language)
         let (reader, used) = (
             VariableReader(flow: flow, configured: configured, language: language),
             PromptTemplate.variables(of: flow)

@@ -20,7 +20,7 @@ enum OpenWarnings {
         warnings += view.targetsWithProof.map(earlierProof)
         let ignored = (query?.split(separator: "&") ?? []).map { $0.prefix { $0 != "=" } }
             .filter { $0 != HoldLimit.parameter }
-        if view.level.rules.warnsOfOpens, !ignored.isEmpty {
+        if !ignored.isEmpty {
             warnings.append("\(describe(ignored)); an open takes its members in the body")
         }
         return warnings

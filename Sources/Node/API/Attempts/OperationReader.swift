@@ -53,11 +53,11 @@ struct OperationReader {
         at clocks: Clocks
     ) throws(Problem) -> RequestHandler.Operation? {
         if let platform = exchange.platform {
-            return callback(platform, attempt, exchange, &replica, clocks)
+            return callback(platform, attempt, &replica, clocks)
         }
         return switch exchange.route.kind {
         case .openAttempt: try opening(attempt, request, exchange, replica, clocks)
-        case .callback: try reporting(attempt, request, exchange, replica, clocks)
+        case .callback: try reporting(attempt, request, exchange, clocks)
         case .dial: try redial(attempt, request, exchange, replica, clocks)
         case .timeline: .timeline(isLocal: try ReadConsistency(query: request.query) == .local)
         case .showAttempt: .attempt(isLocal: try ReadConsistency(query: request.query) == .local)
@@ -98,15 +98,9 @@ struct OperationReader {
     private func callback(
         _ platform: PlatformCallback,
         _ attempt: AttemptID,
-        _ exchange: Exchange,
         _ replica: inout ReplicaNode,
         _ clocks: Clocks
     ) -> RequestHandler.Operation? {
-        if !replica.isFullyUpgraded, mustCatchUp(.unknownAttempt, exchange, replica, clocks),
-            replica.machine.level(of: attempt) == nil
-        {
-            return .catchUp(maxHold: platform.provider.traits.maxHold / 2)
-        }
         if platform.received.isIgnored, platform.acknowledgement != nil { return nil }
         if let field = platform.received.unreadableField {
             let call = replica.isErased(attempt) ? "-" : platform.received.call
@@ -126,10 +120,9 @@ struct OperationReader {
     private func mustCatchUp(
         _ doubt: RequestHandler.Doubt,
         _ exchange: Exchange,
-        _ replica: borrowing ReplicaNode,
-        _ clocks: Clocks
+        _ replica: borrowing ReplicaNode
     ) -> Bool {
-        exchange.attemptRequest?.handler.mustCatchUp(doubt, replica, at: clocks.now) == true
+        exchange.attemptRequest?.handler.mustCatchUp(doubt, replica) == true
     }
 
     private mutating func opening(
@@ -151,7 +144,6 @@ struct OperationReader {
                 attempt,
                 request,
                 origin: origin,
-                level: replica.machine.level,
                 signingKey: signingKey,
                 salt: salts.next()
             )
@@ -171,28 +163,27 @@ struct OperationReader {
                         for: callee,
                         in: opening.flow.name,
                         exchange,
-                        replica,
-                        clocks
+                        replica
                     )
                 else {
-                    return .catchUp()
+                    return .catchUp
                 }
                 opening.open.dial = FirstDial(
                     to: bodies.keys.destination(
                         callee,
                         of: attempt,
                         opening.open.salt,
-                        opening.flow.rules
+                        in: opening.flow
                     ),
                     terms
                 )
             }
             return .open(IncomingOpen(opening.open, of: opening.flow))
         } catch {
-            guard let doubt = error.doubt, mustCatchUp(doubt, exchange, replica, clocks) else {
+            guard let doubt = error.doubt, mustCatchUp(doubt, exchange, replica) else {
                 throw error
             }
-            return .catchUp()
+            return .catchUp
         }
     }
 
@@ -201,7 +192,6 @@ struct OperationReader {
         _ attempt: AttemptID,
         _ request: Request,
         _ exchange: Exchange,
-        _ replica: borrowing ReplicaNode,
         _ clocks: Clocks
     ) throws(Problem)
         -> RequestHandler.Operation
@@ -212,10 +202,6 @@ struct OperationReader {
             origin: configuration.origin(at: clocks.wall)
         )
         let opener = try exchange.client?.authorize(callback.event)
-        if callback.event == .agent, !replica.machine.clusterRules.hasAgents {
-            if mustCatchUp(.levelTooLow, exchange, replica, clocks) { return .catchUp() }
-            throw .upgradeNotFinished(.three, field: "event")
-        }
         callback.origin.client = exchange.client?.name
         var unterminated = bodies.withoutTerminator(callback, digits: digits)
         if exchange.client?.mayReadOutCodes != true {
@@ -261,9 +247,9 @@ struct OperationReader {
         let view = replica.machine.attempt(attempt)
         let callee = view?.callee(keys: bodies.keys)
         guard
-            let terms = try dialTerms(for: callee, in: view?.flow ?? "", exchange, replica, clocks)
+            let terms = try dialTerms(for: callee, in: view?.flow ?? "", exchange, replica)
         else {
-            return .catchUp()
+            return .catchUp
         }
         return .dial(key: key.text, terms, origin)
     }
@@ -273,8 +259,7 @@ struct OperationReader {
         for callee: Callee?,
         in flow: String,
         _ exchange: Exchange,
-        _ replica: borrowing ReplicaNode,
-        _ clocks: Clocks
+        _ replica: borrowing ReplicaNode
     ) throws(Problem) -> DialTerms? {
         guard let settings = configuration.dialing else {
             throw .destinationNotAllowed(
@@ -294,9 +279,8 @@ struct OperationReader {
         if let origin = replica.feedOrigin {
             return settings.terms(feedOrigin: origin, carrier: carrier)
         }
-        if mustCatchUp(.noFeedOrigin, exchange, replica, clocks) { return nil }
-        throw replica.machine.clusterRules.placesCalls
-            ? Problem(.undecided, replica) : .upgradeNotFinished(.three, field: nil)
+        if mustCatchUp(.noFeedOrigin, exchange, replica) { return nil }
+        throw Problem(.undecided, replica)
     }
 
     /// The open, if it repeats a known one: its flow, targets or signing key may have left the configuration since.
@@ -329,7 +313,7 @@ struct OperationReader {
         if let callee = opening.dial {
             try exchange.client?.require(.dial)
             opening.open.dial = FirstDial(
-                to: bodies.keys.destination(callee, of: attempt, salts.next(), flow.rules),
+                to: bodies.keys.destination(callee, of: attempt, salts.next(), in: flow),
                 DialSettings().terms(feedOrigin: 0)
             )
         }

@@ -35,10 +35,7 @@ final class ResponseRenderer {
         signer = ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys)
         for flow in configuration.flows {
             let money = flow.variableKinds?.filter { $0.value == .money } ?? [:]
-            let definitions =
-                [flow.definition] + flow.translations + flow.levelFourDefinitions
-                + flow.levelSevenDefinitions
-            for definition in definitions {
+            for definition in [flow.definition] + flow.translations {
                 declaredMoney[definition.withDigest.digest] = Set(money.keys)
             }
         }
@@ -175,7 +172,6 @@ final class ResponseRenderer {
             let shown = try disclose(&disclosed.answer, exchange, replica)
             return AnswerBody.response(
                 disclosed,
-                under: (replica.machine.flow(decision.answer.flow)?.level ?? .one).rules,
                 proof: shown.proof,
                 code: shown.code,
                 drawn: shown.drawn

@@ -79,7 +79,6 @@ package enum AnswerBody {
     /// The whole answer to a callback: 200 with the disposition, or 422 when the key was mismatched.
     package static func response(
         _ decision: Decision,
-        under rules: Rules,
         proof: String? = nil,
         code: String? = nil,
         drawn: String? = nil
@@ -87,7 +86,7 @@ package enum AnswerBody {
         -> Response
     {
         guard decision.disposition != .mismatched else {
-            var problem = Problem.mismatched(differs: decision.differs, under: rules)
+            var problem = Problem.mismatched(differs: decision.differs)
             problem.state = decision.state?.name
             var response = problem.response
             response.headers.append(dispositionHeader, decision.disposition.name)
@@ -124,7 +123,7 @@ extension Answer {
             next = .gather(digits: flow.digits, triesLeft: triesLeft, step: step)
         }
         guard client?.mayReadOutCodes == true, call != nil, let flow, flow.kind == .speak,
-            flow.rules.speaksSuppliedCodes, prompt != .retry, drawsForCall == nil,
+            prompt != .retry, drawsForCall == nil,
             case .gather(_, let triesLeft, let step) = next
         else { return nil }
         next = .gather(digits: 1, triesLeft: triesLeft, step: step)

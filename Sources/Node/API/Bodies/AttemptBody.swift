@@ -142,9 +142,7 @@ package enum AttemptBody {
             json.endObject()
         }
         DialBody.write(view, keys: keys, to: &json)
-        if view.level.rules.hasURLTokens {
-            json.member("url_token", keys.urlToken(of: view.attempt))
-        }
+        json.member("url_token", keys.urlToken(of: view.attempt))
         let warnings = OpenWarnings.of(view, query: query)
         if !warnings.isEmpty {
             json.key("warnings")

@@ -29,7 +29,6 @@ package struct BodyReader {
 
     /// An attempt to open, and the definition of its flow, which the log must have before it.
     package struct Opening: Sendable {
-        /// With all that the body states; `IncomingOpen` fits it to the flow's level.
         package var open: OpenAttempt
         package var flow: FlowDefinition
         /// The node still has to allow it and add it to `open`.
@@ -39,13 +38,12 @@ package struct BodyReader {
 
     /// Reads the body that opens an attempt; an empty one leaves everything to the flow.
     ///
-    /// `level` is the cluster's, `signingKey` the ID of the key for new proofs, and `salt` a new random value.
+    /// `signingKey` is the ID of the key for new proofs, and `salt` a new random value.
     /// With `isRepeat`, the open is only compared with a recorded one, which may predate a refusal.
     package func open(
         _ attempt: AttemptID,
         _ request: Request,
         origin: Origin,
-        level: FeatureLevel = .newest,
         signingKey: String? = nil,
         salt: Salt = .zero,
         isRepeat: Bool = false
@@ -72,49 +70,15 @@ package struct BodyReader {
         if let tries = body.challenge?.maxTries, !BodyLimits.maxTries.contains(tries) {
             throw .invalid(field: "challenge.max_tries", "must be from 1 to 10")
         }
-        let definition = configured.definition(in: body.language, at: level)
-        if !definition.rules.hasEntryPrompts, configured.needsLevelFive {
-            throw .upgradeNotFinished(.five, field: "flow")
-        }
-        if !definition.rules.hasEntriesForPeople,
-            configured.definition.drawnDigits != nil || configured.definition.hasFullPrompt
-        {
-            throw .upgradeNotFinished(.four, field: "flow")
-        }
+        let definition = configured.definition(in: body.language)
         let salt = saltWithoutSpokenFraudKey(from: salt, for: attempt, in: definition)
         let code = try code(body.challenge, of: attempt, in: definition, salt: salt)
         if let call = body.call, !CallID.isValid(call.utf8) {
             throw .invalid(field: "call", "must be \(CallID.form)")
         }
         let hasProof = body.proof ?? configured.hasProof
-        let isNewKind = definition.kind == .speak || definition.kind == .approve
         let generates = body.challenge?.generates == true
-        if !definition.rules.hasCallSettings {
-            let needs: KeyValuePairs = [
-                "proof": hasProof, "call": body.call != nil, "flow": isNewKind,
-                "challenge.generate": generates,
-                "language": body.language != nil, "variables": !body.variables.isEmpty,
-            ]
-            if let field = needs.first(where: \.value)?.key {
-                throw .upgradeNotFinished(.two, field: field)
-            }
-        }
-        if !definition.rules.limitsPerFlow, configured.needsLevelThree {
-            throw .upgradeNotFinished(.three, field: "flow")
-        }
         let givesSpokenCode = definition.kind == .speak && body.challenge?.digits != nil
-        if givesSpokenCode, !definition.rules.speaksSuppliedCodes {
-            throw .upgradeNotFinished(.three, field: "challenge.digits")
-        }
-        if body.dial != nil, !definition.rules.placesCalls {
-            throw .upgradeNotFinished(.three, field: "dial")
-        }
-        if let callee = body.dial, callee != Callee(callee.number), !definition.rules.hasCallees {
-            throw .upgradeNotFinished(
-                .four,
-                field: callee.extension == nil ? "dial.carrier" : "dial.extension"
-            )
-        }
         if configured.protections.requiresSubject || definition.checker != nil, subject.isBlank {
             throw .invalid(field: "subject", "is required by the flow")
         }

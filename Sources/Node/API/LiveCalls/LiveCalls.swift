@@ -51,7 +51,7 @@ package final class LiveCalls {
         at now: Instant
     ) -> PlatformCallback {
         if received.wantsDocument {
-            if provider.traits.takesFallbackURLs, received.level.rules.helpsPlatformsRecover,
+            if provider.traits.takesFallbackURLs,
                 let called = received.calledOrigin
             {
                 received.fallbackOrigin = origins.fallback(for: called, replica, at: now)
@@ -106,9 +106,7 @@ package final class LiveCalls {
         {
             return findChecker(checker, platform.received, replica, clocks.now)
         }
-        guard case .wait = step.next, platform.received.event == .poll,
-            flow?.rules.holdsPolls != false
-        else { return nil }
+        guard case .wait = step.next, platform.received.event == .poll else { return nil }
         let limit = min(platform.provider.traits.maxHold, timers.requestHold)
         polls.hold(
             exchange.context,

@@ -110,7 +110,7 @@ struct Erasures {
         _ replica: borrowing ReplicaNode
     ) -> QueryStep {
         var rest = erasure
-        if let batch = rest.next(as: requestID, replica.machine.clusterRules) {
+        if let batch = rest.next(as: requestID) {
             return commit(batch, .erasingBatch(subject: subject, rest: rest))
         }
         return .read(

@@ -248,6 +248,7 @@ struct Queries {
         case (.attemptOfCall, .unavailable(.notServing))
         where replica.quarantine != nil && !replica.isRebuilding:
             throw Problem(.notServing, replica)
+        case (.attemptOfCall, .needsUpgrade): return .holdCall(.belowFloor)
         case (.attemptOfCall(let mayBeStale), .unavailable(let reason)):
             guard let platform = exchange.platform, !platform.received.wantsDocument, !mayBeStale
             else { return .holdCall(reason) }
@@ -264,7 +265,7 @@ extension Exchange {
     {
         guard replica.isServing else { throw Problem(.notServing, replica) }
         guard replica.machine.level >= command.level else {
-            throw .upgradeNotFinished(command.level, field: nil)
+            throw .upgradeNotFinished(max(command.level, .floor))
         }
         guard case .taken = replica.submit(command, context: context, heldSince: startedAt, at: now)
         else { throw .overloaded(retryAfter: 1) }

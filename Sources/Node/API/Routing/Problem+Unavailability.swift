@@ -1,6 +1,7 @@
 import Raft
 package import Replica
 package import Requests
+import Verification
 
 /// Says why this node cannot answer now.
 extension Problem {
@@ -16,6 +17,7 @@ extension Problem {
             case .notServing: exclusion ?? .quarantined(isRebuilding: replica.isRebuilding)
             case .decisionWithdrawn: .undecidedInTime(retryAfter: 1)
             case .noChecker: .noChecker
+            case .belowFloor: admission ?? Problem(belowFloor: replica)
             case .overloaded: .overloaded(retryAfter: 1)
             case .recordUnread: .recordUnread(retryAfter: 1)
             case .diskStalled: .diskStalled(retryAfter: 2)
@@ -26,11 +28,26 @@ extension Problem {
             }
     }
 
+    /// Every log starts below the floor, so only a node that has caught up asks for the operator.
+    private init(belowFloor replica: borrowing ReplicaNode) {
+        let leader = replica.raft.leader?.number
+        if replica.awaitsUpgradeFinish {
+            self = .notAdmitted(
+                "the cluster is at feature level \(replica.machine.level), and this release serves "
+                    + "level \(FeatureLevel.floor) or later; run verdict upgrade finish"
+            )
+        } else if replica.canCommit {
+            self = .behind(retryAfter: 1, leader: leader)
+        } else {
+            self = .noQuorum(retryAfter: 2, leader: leader)
+        }
+    }
+
     /// For a reply that any query can get.
     package init(failed reply: QueryReply, _ replica: borrowing ReplicaNode) {
         switch reply {
         case .unavailable(let reason): self.init(reason, replica)
-        case .needsUpgrade(let level): self = .upgradeNotFinished(level, field: nil)
+        case .needsUpgrade: self = .upgradeNotFinished(.floor)
         default: fatalError("invariant broken: a query's reply was not handled")
         }
     }

@@ -219,13 +219,11 @@ extension Problem {
     }
 
     /// The key came before with another meaning; recorded, and nothing moved.
-    package static func mismatched(differs: [String], under rules: Rules) -> Problem {
+    package static func mismatched(differs: [String]) -> Problem {
         var problem = Problem(
             .mismatched,
-            rules.explainsMismatches
-                ? "this call, event and sequence, or this Idempotency-Key, came before with other content; "
-                    + "the first callback stands, so give a new one its own sequence or key"
-                : "the key was used before with other values; nothing moved"
+            "this call, event and sequence, or this Idempotency-Key, came before with other content; "
+                + "the first callback stands, so give a new one its own sequence or key"
         )
         problem.differs = differs
         return problem
@@ -419,13 +417,11 @@ extension Problem {
         busy(.noBackupNow, "\(reason); try another node", 5, leader: nil)
     }
 
-    package static func upgradeNotFinished(_ level: FeatureLevel, field: String?) -> Problem {
-        var problem = Problem(
+    package static func upgradeNotFinished(_ level: FeatureLevel) -> Problem {
+        Problem(
             .upgradeNotFinished,
             "this needs feature level \(level); upgrade every node, then run verdict upgrade finish"
         )
-        (problem.field, problem.doubt) = (field, .levelTooLow)
-        return problem
     }
 
     package static func upgradeRefused(by blockers: [UpgradeBlocker], level: FeatureLevel)

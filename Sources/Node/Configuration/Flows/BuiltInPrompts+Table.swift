@@ -5,7 +5,7 @@ extension BuiltInPrompts {
             lateFraud, verified, rejected, expired, noEntry, thanks, agent, uncheckedCode,
             endWithPound, wasWrong, wasIncomplete, wasUnchecked, verificationCall, reportWithPound,
             drawToApprove, drawForCode, handled, needsApproval, announceDraw, butReport,
-            otherwiseDraw, enterDraw, starKey, pressForCode, neverShare, codeAndWhere, offerReplay,
+            enterDraw, starKey, pressForCode, neverShare, codeAndWhere, offerReplay,
             notOnKeypad, wrongDraw
     }
 
@@ -345,16 +345,6 @@ extension BuiltInPrompts {
             "Se invece non ha fatto questa richiesta, prema {fraud_key} e poi il tasto cancelletto.",
             "ただし、お心当たりがない場合は{fraud_key}を押してからシャープを押してください。",
             "लेकिन यदि आपने यह अनुरोध नहीं किया है, तो {fraud_key} और फिर हैश का बटन दबाएँ।",
-        ],
-        .otherwiseDraw: [
-            "Otherwise, to hear your code, enter these digits: {drawn_digits}.",
-            "De lo contrario, para escuchar su código, introduzca estos dígitos: {drawn_digits}.",
-            "Sinon, pour entendre votre code, saisissez ces chiffres : {drawn_digits}.",
-            "Andernfalls geben Sie diese Ziffern ein, um Ihren Code zu hören: {drawn_digits}",
-            "Caso contrário, para ouvir o seu código, digite estes números: {drawn_digits}.",
-            "Altrimenti, per ascoltare il suo codice, inserisca queste cifre: {drawn_digits}.",
-            "それ以外の場合、コードを聞くには次の数字を入力してください。{drawn_digits}。",
-            "अन्यथा, अपना कोड सुनने के लिए ये अंक दर्ज करें: {drawn_digits}।",
         ],
         .enterDraw: [
             "To approve, enter {drawn_digits} now.",

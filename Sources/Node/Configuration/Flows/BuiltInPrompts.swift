@@ -13,7 +13,7 @@ package struct BuiltInPrompts: Sendable {
     ]
 
     private let column: Int
-    /// The language in lower case, for the words of level 8; `nil` for those of the released levels.
+    /// The language in lower case, for the words that calls hear; `nil` for those of fingerprints and of the built-in flow.
     private var revisedTag: String?
 
     private init(column: Int) { self.column = column }
@@ -33,7 +33,7 @@ package struct BuiltInPrompts: Sendable {
         return revised
     }
 
-    var isRevised: Bool { revisedTag != nil }
+    private var isRevised: Bool { revisedTag != nil }
 
     func afterWrongDraw(_ request: String) -> String {
         "\(joined([.wrongDraw])) \(request)"
@@ -54,7 +54,7 @@ package struct BuiltInPrompts: Sendable {
         return joined(call.map { Self.phrases(for: phrase, with: $0) } ?? [phrase])
     }
 
-    /// A greeting and the request, then the keys; from level 5 on, they replace the first prompt of `text`.
+    /// A greeting and the request, then the keys; they replace the first prompt of `text`.
     ///
     /// Some voices make no pause at a full stop, so "press 9" is never followed by "to approve".
     func opening(of kind: FlowKind, with call: CallSettings) -> [Prompt: String] {
@@ -71,18 +71,16 @@ package struct BuiltInPrompts: Sendable {
                     .first: request,
                     .entry: [.askForCode] + pound + (call.offersFraudKey ? [.butReport] : []),
                 ]
-            case .speak where isRevised && call.drawnDigits > 0:
+            case .speak where call.drawnDigits > 0:
                 [
                     .first: [.verificationCall, .announceDraw],
                     .entry: [.drawForCode] + (call.offersFraudKey ? [.butReport] : []),
                 ]
-            case .speak where isRevised:
+            case .speak:
                 [
                     .first: [.verificationCall],
                     .entry: [.pressForCode] + (call.offersFraudKey ? [.offerFraudKey] : []),
                 ]
-            case .speak where call.drawnDigits > 0 && call.offersFraudKey:
-                [.first: [.verificationCall, .reportWithPound, .otherwiseDraw]]
             default: [:]
             }
         return phrases.mapValues(joined)

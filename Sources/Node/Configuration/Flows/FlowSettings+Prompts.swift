@@ -21,12 +21,12 @@ extension FlowSettings {
             checkBraces(in: speech.text, of: occasion.setting, fields)
             (speech.language, speech.voice) = (language, voice)
             given[occasion] = speech
-            if occasion.level > .two || !speech.audio.isEmpty {
+            if !occasion.isInFingerprint || !speech.audio.isEmpty {
                 newerSettings.append(fields.text(occasion.setting))
             }
         }
         let builtIn = BuiltInPrompts(language: language)
-        // Release 0.2.0 had only English defaults.
+        // All releases must agree on the fingerprint, which has only the English defaults.
         var older = self
         older.setPrompts(
             given,
@@ -34,12 +34,6 @@ extension FlowSettings {
             voice: voice
         )
         levelTwoDefinitions.append(older.definition)
-        older.setPrompts(given, else: builtIn, voice: voice)
-        var previous = self
-        previous.setPromptsWithInstructions(given, builtIn ?? .english, voice: voice)
-        let merged = setsEntryPrompt ? previous.withInstructionsInRequest : nil
-        levelFourDefinitions.append(merged ?? older.definition)
-        levelSevenDefinitions.append((kind == .speak ? merged : nil) ?? previous.definition)
         setPromptsWithInstructions(
             given,
             (builtIn ?? .english).revised(for: language),
@@ -66,7 +60,7 @@ extension FlowSettings {
             .filter { given[.first] == nil || $0.key == .entry && setsEntryPrompt }
             .mapValues(speech).merging(given) { $1 }
         if kind == .speak, given[.code] != nil { prompts[.replay] = speech("") }
-        if settings.drawnDigits > 0, isTranslated, texts.isRevised, var retry = prompts[.first],
+        if settings.drawnDigits > 0, isTranslated, var retry = prompts[.first],
             retry.audio.isEmpty
         {
             retry.text = texts.afterWrongDraw(retry.text)
@@ -74,20 +68,6 @@ extension FlowSettings {
         }
         setPrompts(prompts, else: isTranslated ? texts : nil, voice: voice, english: texts)
         nameStarKey(texts.starKey)
-    }
-
-    /// For levels without instructions; a recording cannot be extended, so its text is spoken.
-    private var withInstructionsInRequest: FlowDefinition {
-        var flow = definition
-        let (request, instructions) = (flow.speech(.first), flow.speech(.entry).text)
-        for occasion in Prompt.allCases where occasion == .first || occasion.asksAgain {
-            // A full prompt repeats the request after the others.
-            guard kind != .code || flow.speech(occasion) == request else { continue }
-            flow.call?[occasion].text += " " + instructions
-            flow.call?[occasion].audio = ""
-        }
-        flow.call?[.entry].text = ""
-        return flow
     }
 
     /// Voices skip `*`, or call it an asterisk.

@@ -27,7 +27,7 @@ package struct FlowSettings: Hashable, Sendable {
     package var targets: [Target] = []
     /// Whether redirects carry a proof, unless the attempt says otherwise.
     package var hasProof = false
-    /// What takes effect at level 2; `nil` stands for the defaults.
+    /// `nil` stands for the defaults.
     package var call: CallSettings?
     /// The definitions for other languages; their digests are still to be set.
     package var translations: [FlowDefinition] = []
@@ -42,10 +42,6 @@ package struct FlowSettings: Hashable, Sendable {
     var newerSettings: [String] = []
     /// The definition and its translations as release 0.2.0 reads them, for fingerprints; empty if they are the same.
     var levelTwoDefinitions: [FlowDefinition] = []
-    /// The same for attempts below level 5, which have no instructions inside the gather.
-    package var levelFourDefinitions: [FlowDefinition] = []
-    /// The same for the levels 5 to 7, which keep the built-in prompts of their releases.
-    package var levelSevenDefinitions: [FlowDefinition] = []
 
     package init(name: String, kind: FlowKind) {
         self.name = name
@@ -61,15 +57,10 @@ package struct FlowSettings: Hashable, Sendable {
         return definition
     }
 
-    /// Whether it has a setting that an attempt of level 4 would silently go without.
-    package var needsLevelFive: Bool {
-        variableKinds != nil || definition.fraudKey == "*"
-    }
-
     private var defaultCallSettings: CallSettings {
         var call = CallSettings(level: .newest) {
-            $0.level == .two
-                ? levelOneDefinition.speech($0) : Speech(BuiltInPrompts.english.text($0, in: kind))
+            let own = levelOneDefinition.speech($0)
+            return own.text.isEmpty ? Speech(BuiltInPrompts.english.text($0, in: kind)) : own
         }
         call.inheritsLanguage = true
         return call
@@ -200,8 +191,6 @@ extension FlowSettings {
             translations.append(translated.definition)
             newerSettings = translated.newerSettings
             levelTwoDefinitions = translated.levelTwoDefinitions
-            levelFourDefinitions = translated.levelFourDefinitions
-            levelSevenDefinitions = translated.levelSevenDefinitions
         }
         // Only now, since fingerprints take the languages in the order of their names.
         translations = languages.namesInFileOrder.compactMap { language in

@@ -34,7 +34,7 @@ extension NodeConfiguration {
             values["subjects.lock_seconds"] = ["\(guessLimit.lockSeconds)"]
         }
         func levelTwo(_ flow: FlowDefinition) -> String {
-            Hex.string(flow.reduced(to: .two).canonicalBytes)
+            Hex.string(flow.fingerprintBytes)
         }
         for flow in flows {
             let older = flow.levelTwoDefinitions

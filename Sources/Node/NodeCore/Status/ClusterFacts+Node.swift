@@ -19,6 +19,8 @@ extension ClusterFacts {
         leader = body.leader.map { Int($0) }
         isElecting = !replica.isWithoutQuorum(at: own.frontEnd.clocks.now)
         level = Int(body.level)
+        isBelowFloor = replica.isBelowFloor
+        awaitsUpgradeFinish = replica.awaitsUpgradeFinish
         changing = own.changingNode(replica).map { Int($0.number) }
         logTimeLeadMilliseconds = body.dateLeadMilliseconds
         retentionDelaySeconds = body.retentionDelaySeconds

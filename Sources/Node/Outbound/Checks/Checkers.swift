@@ -190,7 +190,7 @@ package final class Checkers {
             default: 0
         ] += 1
         // A request that was sent again may have arrived the first time.
-        if result.0 == .notSent, !check.mayResend || !check.callback.rules.limitsFailedChecks {
+        if result.0 == .notSent, !check.mayResend {
             result.0 = .failed
         }
         statistics[settings[check.slot].name]?.time.observe(

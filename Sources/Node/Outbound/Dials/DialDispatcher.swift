@@ -140,7 +140,7 @@ package struct DialDispatcher {
         mayClaim: Bool = true,
         route: (PendingDial) -> [Int]
     ) -> [Order] {
-        guard replica.isServing else {
+        guard replica.isServing, !replica.isBelowFloor else {
             deadline = .distantFuture
             (seenChanges, backlog) = (nil, nil)
             return []
@@ -347,9 +347,9 @@ package struct DialDispatcher {
             )
             own.nextCommandAt = turn.now.advanced(by: Self.retryInterval)
             let action = DialCommand.Action.claim(
-                dial: next.key.dial,
+                pending,
                 carrier: lanes[carrier].name,
-                account: pending.rules.bindsCallsToAccounts ? lanes[carrier].account : nil
+                account: lanes[carrier].account
             )
             guard let request = submit(action, for: next.key, turn.origin, &replica, turn.now)
             else {

@@ -133,7 +133,7 @@ package final class Dialer {
     package var isBusy: Bool { dispatcher.isBusy }
 
     package func isDue(_ replica: borrowing ReplicaNode, at now: Instant) -> Bool {
-        replica.isServing && dispatcher.isDue(replica, at: now)
+        replica.isServing && !replica.isBelowFloor && dispatcher.isDue(replica, at: now)
     }
 
     /// Call it between applying entries and the replica's turn, which sends the dispatcher's commands.

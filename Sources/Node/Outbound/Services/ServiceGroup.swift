@@ -45,7 +45,7 @@ struct ServiceGroup {
     mutating func probe(_ replica: inout ReplicaNode, at now: Instant) {
         let before = exchange(&alternatives, with: [:])
         let wereDown = exchange(&down, with: [:])
-        for member in members {
+        for member in members where !replica.isBelowFloor {
             let asked = egress.asked(about: member.name, replica, at: now)
             member.client.watch(member.target, asked: asked, log: log, at: now)
             if let tokens = member.tokens {

@@ -196,7 +196,7 @@ package struct WebhookDispatcher {
         -> [Delivery]
     {
         deadline = .distantFuture
-        guard replica.isCurrentLeader, replica.machine.feed.origin != nil,
+        guard replica.isCurrentLeader, !replica.isBelowFloor, replica.machine.feed.origin != nil,
             let committed = replica.machine.webhook(name)
         else {
             session = nil

@@ -57,7 +57,7 @@ extension ReplicaNode {
     }
 
     mutating func driveNotary(at now: Instant, wall: WallTime) {
-        if machine.clusterRules.hasFeed, isServing {
+        if machine.has(.outcomes), isServing {
             notary.publish(in: machine, through: &proposer, at: now)
         }
         guard !notary.isIdle else { return }

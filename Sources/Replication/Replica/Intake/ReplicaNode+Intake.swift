@@ -197,7 +197,7 @@ extension ReplicaNode {
 
     /// Hands what is durable to the log, if that takes something.
     mutating func drainIntake(at now: Instant) {
-        guard canCommit else { return }
+        guard canCommit, !isBelowFloor else { return }
         for (number, callback) in intake.ready(bytes: maxIntakeUnderWay) {
             intake.submitted(number, as: proposer.enqueue(.callback(callback), at: now))
         }

@@ -36,7 +36,7 @@ extension ReplicaNode {
     ) -> MemberChangeStep {
         // A new leader may not have applied the activation or a readmission yet.
         guard raft.term(at: appliedIndex) == raft.currentTerm else { return .waiting }
-        guard machine.clusterRules.changesMembers else { return .refused(.needsUpgrade) }
+        guard machine.level.storage.hasMembership else { return .refused(.needsUpgrade) }
         if change.isMade(in: raft.membership) {
             return change.isMade(in: raft.committedMembership) ? .done : .waiting
         }

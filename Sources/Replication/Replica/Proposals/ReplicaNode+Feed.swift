@@ -6,13 +6,13 @@ extension ReplicaNode {
     /// Gives the feed an origin, and registers new endpoints.
     mutating func proposeFeedSetupIfDue() {
         guard raft.role == .leader, let origin = configuration.state.feedOrigin,
-            machine.clusterRules.hasFeed, isServing
+            machine.has(.outcomes), isServing
         else { return }
         var commands: [Command] = []
         if machine.webhooks.count < WebhookState.maxEndpoints {
             for name in configuration.state.webhooks
             where machine.webhook(name) == nil
-                && FeedStream(ofWebhookState: name).level <= machine.level
+                && machine.has(FeedStream(ofWebhookState: name))
             {
                 commands.append(.webhook(WebhookCommand(.register, name: name)))
             }
@@ -37,12 +37,12 @@ extension ReplicaNode {
 
     /// A restored cluster can neither serve its feed nor take dials yet.
     package var awaitsNewFeedOrigin: Bool {
-        raft.founding.entry != nil && machine.clusterRules.hasFeed && feedOrigin == nil
+        raft.founding.entry != nil && machine.has(.outcomes) && feedOrigin == nil
     }
 
     /// The feed is about to get its origin.
     var awaitsFeedOrigin: Bool {
-        machine.clusterRules.hasFeed && machine.feed.origin == nil
+        machine.has(.outcomes) && machine.feed.origin == nil
             && configuration.state.feedOrigin != nil
     }
 

@@ -81,8 +81,8 @@ extension ReplicaNode {
     var logKeptFrom: Timestamp {
         guard configuration.keepsLog else { return Timestamp(milliseconds: .max) }
         var mark = machine.retention.detailsMark
-        // Until level 3 a node can be rolled back, and the older release expects its whole log.
-        if let seconds = configuration.logSeconds, machine.clusterRules.hasUpkeep {
+        // Below the floor a node can go back to a release that expects its whole log.
+        if let seconds = configuration.logSeconds, !isBelowFloor {
             let today = machine.calendar.trustedDate(at: machine.time)
             mark = max(mark, machine.calendar.time(of: today.back(bySeconds: seconds)))
         }

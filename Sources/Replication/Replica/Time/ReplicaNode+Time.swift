@@ -93,7 +93,7 @@ extension ReplicaNode {
             in: machine.calendar,
             at: now
         )
-        guard isCurrentLeader, machine.clusterRules.hasCalendar, raft.proposalRefusal == nil,
+        guard isCurrentLeader, !isBelowFloor, raft.proposalRefusal == nil,
             let command = clock.keeper.takeCommand(for: machine.calendar, at: now)
         else { return }
         proposer.propose(.clock(command))

@@ -26,6 +26,15 @@ extension ReplicaNode {
     /// The cluster has activated all that this node supports.
     package var isFullyUpgraded: Bool { machine.level >= configuration.release.level }
 
+    /// Until it has applied the floor, a node takes no open or callback, and sends nothing to another service.
+    package var isBelowFloor: Bool { machine.level < .floor }
+
+    /// The whole cluster is below the floor, so catching up does not help this node.
+    package var awaitsUpgradeFinish: Bool {
+        isBelowFloor && canCommit && raft.term(at: appliedIndex) == raft.currentTerm
+            && lag(at: lastTurnAt) == .caughtUp && !isActivating(at: lastTurnAt)
+    }
+
     /// A new cluster is about to activate its level; clients that waited for it should find that done.
     package func isActivating(at now: Instant) -> Bool {
         activation.isFounder

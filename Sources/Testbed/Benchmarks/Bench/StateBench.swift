@@ -72,9 +72,7 @@ enum StateBench {
         let took = Clock.monotonic() - begun
         let after = residentBytes()
         let count = max(1, machine.settledCount)
-        // A directory that an earlier release filled has other IDs.
-        let searches =
-            machine.clusterRules.indexesCalls ? try search(&machine, store, &disk) : ""
+        let searches = try search(&machine, store, &disk)
         return """
             \(count) attempts in \(store.runCount) data files of \(store.runBytes) bytes: loaded in \
             \(took / 1_000_000) ms, \(after - before) bytes of memory, \

@@ -146,6 +146,9 @@ extension ClusterChecker {
         if let command, command.level > model.level {
             fail("rollback", "\(id) is of level \(command.level), which is not active", at: now)
         }
+        if let command, command.isAboutAttempt, model.level < .floor {
+            fail("floor", "\(id) opens or moves an attempt below the floor", at: now)
+        }
         let expectation = model.apply(command, index: id.index.number, time: time)
         // The rules themselves are at stake here, whatever a replica makes of them.
         if model.runsAgain {
@@ -311,6 +314,15 @@ extension Command {
         case .defineFlow, .repeats, .tick, .readmit, .checkDigest, .settings, .feedOrigin, .unlock,
             .webhook, .cosigner, .erase, .clock:
             nil
+        }
+    }
+}
+
+extension Command {
+    fileprivate var isAboutAttempt: Bool {
+        switch self {
+        case .open, .callback, .dial: true
+        default: false
         }
     }
 }

@@ -46,7 +46,7 @@ struct ClusterChecker {
     /// What is on the nodes' disks, past all faults.
     var disks: [DiskView] = []
     /// The cluster is new, or an operator has finished its upgrade.
-    var allowedLevel = FeatureLevel.one
+    var allowedLevel = FeatureLevel.initial
     var leadersSeen = 0
     var repairs: UInt64 = 0
 

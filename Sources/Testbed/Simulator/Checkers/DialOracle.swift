@@ -50,7 +50,7 @@ struct DialOracle {
                 return "it goes to a carrier that has declined the call"
             }
         }
-        if attempt.open.level >= .four, returnsToSilentCarrier(order, of: attempt) {
+        if returnsToSilentCarrier(order, of: attempt) {
             return "it goes to a carrier whose call never reported, though another is untried"
         }
         let rings = received[id]?.count { $0.outcome != .declined && $0.outcome != .blocked } ?? 0
@@ -76,7 +76,7 @@ struct DialOracle {
 
     /// Only the call of the dial that was the newest at the time is prompted or verified.
     ///
-    /// From level 4 on, dials that are refused or unknown do not count.
+    /// Dials that are refused or unknown do not count.
     func check(_ answer: Answer, to callback: Callback, _ model: DomainModel) -> String? {
         guard let call = callback.call, let attempt = model.attempts[callback.attempt] else {
             return nil
@@ -87,12 +87,12 @@ struct DialOracle {
         // A call that was picked up after the last request for a ring stays served.
         let asked = attempt.dials.last { $0.askedIndex <= answer.index.number }?.askedIndex ?? 0
         let pickUp = attempt.pickUp(of: call).flatMap {
-            attempt.open.level >= .four && $0 > asked ? $0 : nil
+            $0 > asked ? $0 : nil
         }
         let moments = [answer.index.number, pickUp].compactMap(\.self)
         let newest = moments.map { index in
             (attempt.snapshot(at: index)?.dials ?? []).reversed().drop {
-                attempt.open.level >= .four && ($0 == .refused || $0 == .unknown)
+                $0 == .refused || $0 == .unknown
             }.count
         }
         return newest.contains { callback.dial == UInt8($0) }

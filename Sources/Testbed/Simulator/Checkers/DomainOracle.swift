@@ -27,7 +27,7 @@ struct DomainOracle {
         /// How often each key was delivered to any node.
         var deliveries: [(key: CallbackKey, count: Int)] = []
         var identities: [(key: CallbackKey, identity: Int)] = []
-        /// The call that was sent to the verified target under the rules of level 2.
+        /// The call that was sent to the verified target .
         var passedCall: String?
     }
     struct Acknowledged {
@@ -181,7 +181,7 @@ struct DomainOracle {
             return
         }
         facts[number].knownAt = facts[number].knownAt ?? now
-        checkOneCall(reply, request, plan, attempt, &checker, at: now)
+        checkOneCall(reply, request, plan, &checker, at: now)
         switch reply {
         case .decided(let decision):
             dispositions[Int(decision.disposition.rawValue)] += 1
@@ -191,12 +191,12 @@ struct DomainOracle {
             checkLate(decision, request, plan, attempt, &checker, at: now)
         case .polled(let answer):
             guard case .poll(let call) = plan.posts[request.post].post else { return }
-            let expected = attempt.terminalAnswer(to: call, at: request.level)
+            let expected = attempt.terminalAnswer(to: call)
             let isCompact = checker.model.standing(of: plan.id) != .whole
             // The node need not know of a late fraud report yet.
             if answer.state.isTerminal, answer != expected,
-                answer != attempt.terminalAnswer(to: call, hasReported: false, at: request.level),
-                answer != attempt.terminalAnswer(to: call, at: request.level, isCompact: isCompact)
+                answer != attempt.terminalAnswer(to: call, hasReported: false),
+                answer != attempt.terminalAnswer(to: call, isCompact: isCompact)
             {
                 checker.fail(
                     "same answer for ever",
@@ -357,10 +357,7 @@ struct DomainOracle {
             expected.variables = []
             if decision.answer.proof?.binding == nil { expected.proof?.binding = nil }
         }
-        let isRight =
-            expected == decision.answer
-            || isAcrossActivation(decision.answer, callback, attempt, checker.model)
-        if !isRight || !decision.answer.state.isTerminal {
+        if expected != decision.answer || !decision.answer.state.isTerminal {
             checker.fail(
                 "same answer for ever",
                 """

@@ -40,14 +40,13 @@ struct PINOracle {
             ? "the checker is asked though the attempt was decided or its subject locked" : nil
     }
 
-    /// From level 4 on, the checker sees only so many guesses of a subject, even if it judges none.
+    /// The checker sees only so many guesses of a subject, even if it judges none.
     mutating func checkGuesses(
         after result: DigitsEntry,
         siblings: [PINPlan.Attempt],
         _ model: DomainModel
     ) -> String? {
-        guard result != .right, let allowed = allowedFailures(siblings, model),
-            siblings.allSatisfy({ model.attempts[$0.id]?.open.level != .three })
+        guard result != .right, let allowed = allowedFailures(siblings, model)
         else { return nil }
         let count = guesses[siblings[0].subject, default: 0] + 1
         guesses[siblings[0].subject] = count

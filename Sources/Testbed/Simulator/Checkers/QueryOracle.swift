@@ -100,7 +100,6 @@ struct QueryOracle {
             let since: UInt64? =
                 switch filter {
                 case .open: attempt.openIndex
-                case _ where attempt.open.level == .one: nil
                 case .subject(let subject), .chain(let subject):
                     attempt.open.subject == subject ? attempt.openIndex : nil
                 case .call(let call): attempt.index(naming: call)
@@ -145,8 +144,8 @@ struct QueryOracle {
         guard let oldest = all.min(by: { $0.since < $1.since }) else {
             return found.map { "\($0) has never named it" }
         }
-        // An open of level 3 takes the call over.
-        let owners = all.filter { $0.attempt.open.level >= .three && $0.attempt.open.call == call }
+        // An open takes the call over.
+        let owners = all.filter { $0.attempt.open.call == call }
         let possible =
             owners.filter { $0.since > first } + [owners.first { $0.since <= first } ?? oldest]
         let isRight =

@@ -39,8 +39,6 @@ struct Request {
     var id: RequestID?
     /// As the node took it, if it is one.
     var callback: Callback?
-    /// The level of the node when it took the post, or answered the poll.
-    var level = FeatureLevel.one
     /// The platform waits no more.
     var isOver = false
 }

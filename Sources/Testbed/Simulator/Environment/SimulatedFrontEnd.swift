@@ -28,13 +28,14 @@ extension World {
         request.floor = oracle.acknowledgedIndex
         requests[number] = request
         statistics.requests += 1
-        let attempt = plan.attempts[request.attempt].id
-        serve(
-            number,
-            request,
-            RequestHandler(attempt, context: number, arrivedAt: instant(of: process)),
-            process
+        let attempt = plan.attempts[request.attempt]
+        let handler = RequestHandler(
+            attempt.posts[request.post].post.kind,
+            of: attempt.id,
+            context: number,
+            arrivedAt: instant(of: process)
         )
+        serve(number, request, handler, process)
     }
 
     private func serve(
@@ -138,14 +139,11 @@ extension World {
             let isLimited = plan.seed.isMultiple(of: 2)
             // The limit is lifted in the end: another attempt may hold the call for longer than the run.
             open.isClientLimited = isLimited && now < self.plan.chaosEnds
-            // Clients use these once the cluster has them.
-            if flow.level > .one {
-                if plan.generates { open.stated.insert(.generate) }
-                // Another salt gives another code, and another configuration other keys.
-                let isChosen = plan.generates || plan.kind == .speak || plan.kind == .approve
-                if isChosen, !plan.posts[request.post].isStubborn { open.challenge?.reverse() }
-            }
-            if flow.level >= .three, isLimited || changes && request.post.isMultiple(of: 2) {
+            if plan.generates { open.stated.insert(.generate) }
+            // Another salt gives another code, and another configuration other keys.
+            let isChosen = plan.generates || plan.kind == .speak || plan.kind == .approve
+            if isChosen, !plan.posts[request.post].isStubborn { open.challenge?.reverse() }
+            if isLimited || changes && request.post.isMultiple(of: 2) {
                 open.origin.client = changes ? "other" : "limited"
             }
             return .open(IncomingOpen(open, of: flow))
@@ -154,9 +152,7 @@ extension World {
             callback.origin = origin
             // A retry may come from another client.
             callback.origin.client = "key-\(request.tries % 2)"
-            if level == .one {
-                (callback.shape, callback.answeredBy, callback.isFallback) = (nil, nil, false)
-            } else if callback.isFromPlatform {
+            if callback.isFromPlatform {
                 callback.publicOrigin = "https://\(host.region).example"
             }
             if plan.needsPerson, plan.kind != .code {
@@ -164,13 +160,9 @@ extension World {
                 if callback.digits == plan.challenge {
                     callback.draw = DrawMatch(length: Flows.drawnLength, agentKeys: .max)
                 }
-                if level >= .four, callback.shape == Flows.codeShape {
+                if callback.shape == Flows.codeShape {
                     callback.shape = DigitsShape(rawValue: Flows.drawnLength)
                 }
-            }
-            // A platform's request is read by the rules of its attempt.
-            if process.replica.machine.flow(of: plan.id)?.level == .one {
-                callback.isFallback = false
             }
             return .callback(IncomingCallback(callback, from: sender, maxHold: maxHold))
         case .poll(let call):
@@ -271,7 +263,6 @@ extension World {
     ) {
         guard var request = requests[number] else { return }
         if handler.callback?.event != .poll { request.callback = handler.callback }
-        request.level = request.callback?.level ?? process.replica.machine.level
         if case .waiting(.commit(let id)) = step { request.id = id }
         requests[number] = request
         switch step {

@@ -35,7 +35,7 @@ extension DomainModel.Attempt {
     }
 
     func differences(from other: OpenAttempt, _ otherFlow: FlowDefinition) -> [String] {
-        if open.level >= .three, open.origin.client != other.origin.client { return ["client"] }
+        if open.origin.client != other.origin.client { return ["client"] }
         var names: [String] = []
         if open.call != other.call { names.append("call") }
         if open.statedChallenge(in: flow) != other.statedChallenge(in: otherFlow) {
@@ -107,7 +107,7 @@ extension DomainModel.Attempt {
                 answer: first.answer,
                 differs: differs
             )
-            if open.level >= .eight { decision.state = known?.state ?? state }
+            decision.state = known?.state ?? state
             return decision
         }
         let isIgnored = isIgnored(callback)
@@ -142,7 +142,7 @@ extension DomainModel.Attempt {
         let before = (incomplete: incomplete, failedChecks: failedChecks, keyPresses: keyPresses)
         let triesBefore = tries
         var (disposition, next) = move(callback, claim, index, time)
-        if open.level >= .five, state == .open, tries > triesBefore, flow.kind != .approve,
+        if state == .open, tries > triesBefore, flow.kind != .approve,
             var subject
         {
             subject.counts[flow.name, default: .init()].failures += 1
@@ -154,7 +154,7 @@ extension DomainModel.Attempt {
         let isUnchecked = failedChecks > before.failedChecks
         let dropsMachine = (callback.event == .answered || isIgnored) && hangsUp(after: callback)
         let avoidsLock =
-            isUnchecked && open.level >= .four && subject?.entriesLeft(in: flow.name) ?? .max <= 2
+            isUnchecked && subject?.entriesLeft(in: flow.name) ?? .max <= 2
         if dropsMachine || avoidsLock, state == .open, next != NextStep.none { next = .hangup }
         switch next {
         case .gather where isIgnored:
@@ -167,41 +167,39 @@ extension DomainModel.Attempt {
         }
         var answer =
             next.map { self.answer($0, index) }
-            ?? terminalAnswer(to: callback.call, at: callback.level)
-        if open.level >= .nine, state != .open, callback.event == .digits, callback.call == nil {
+            ?? terminalAnswer(to: callback.call)
+        if state != .open, callback.event == .digits, callback.call == nil {
             answer.isCallVerified = state == .verified
         }
-        if open.level > .one {
-            answer.variables = open.variables
-            if state == .open { answer.publicOrigin = callback.publicOrigin }
-            if case .gather = answer.next { answer.minDigits = flow.minDigits }
-            answer.isUnchecked = isUnchecked
-            switch answer.next {
-            case .gather where isUnchecked: answer.prompt = .unchecked
-            case .hangup where isUnchecked: answer.prompt = .error
-            case .hangup where state == .open && !dropsMachine: answer.prompt = .goodbye
-            case .gather where isIgnored: answer.prompt = .first
-            case .gather where keyPresses > before.keyPresses:
-                answer.prompt = .code
-                answer.spokenCode = GeneratedCode(salt: open.salt, length: flow.digits, in: flow)
-            case .gather where callback.event == .digits:
-                answer.prompt = incomplete > before.incomplete ? .incomplete : .retry
-            case .gather: answer.prompt = .first
-            case .wait: answer.prompt = flow.kind == .code ? .hold : .first
-            case .redirect, .hangup, .none: break
-            }
+        answer.variables = open.variables
+        if state == .open { answer.publicOrigin = callback.publicOrigin }
+        if case .gather = answer.next { answer.minDigits = flow.minDigits }
+        answer.isUnchecked = isUnchecked
+        switch answer.next {
+        case .gather where isUnchecked: answer.prompt = .unchecked
+        case .hangup where isUnchecked: answer.prompt = .error
+        case .hangup where state == .open && !dropsMachine: answer.prompt = .goodbye
+        case .gather where isIgnored: answer.prompt = .first
+        case .gather where keyPresses > before.keyPresses:
+            answer.prompt = .code
+            answer.spokenCode = GeneratedCode(salt: open.salt, length: flow.digits, in: flow)
+        case .gather where callback.event == .digits:
+            answer.prompt = incomplete > before.incomplete ? .incomplete : .retry
+        case .gather: answer.prompt = .first
+        case .wait: answer.prompt = flow.kind == .code ? .hold : .first
+        case .redirect, .hangup, .none: break
         }
         answer.isIgnored = saysIgnored && !isBarred
         skipOpenSteps(after: callback, in: &answer)
         askForDraw(after: callback, in: &answer)
         answer.followsPickup =
-            open.level >= .eight && !dials.isEmpty && callback.event == .answered
+            !dials.isEmpty && callback.event == .answered
             && answer.prompt == .first
         record(callback, disposition, answer, isIgnored: isIgnored, index, time)
         return Decision(disposition: disposition, answer: answer)
     }
 
-    /// What a callback gets that an open attempt of level 3 only records: another call's, or a key without a call.
+    /// What a callback gets that an open attempt  only records: another call's, or a key without a call.
     private mutating func answerToOutsider(_ callback: Callback, _ index: UInt64) -> Answer? {
         guard needsPrompt || !dials.isEmpty, callback.event != .outcome, callback.event != .cancel
         else { return nil }
@@ -223,10 +221,10 @@ extension DomainModel.Attempt {
         return answer
     }
 
-    /// A lock bars guesses, and from level 4 on whatever would be told the request or the code.
+    /// A lock bars guesses, and whatever would be told the request or the code.
     private func isBarredByLock(_ callback: Callback) -> Bool {
         if isChecked(callback) || isGuess(callback) && !isRelayed(callback) { return true }
-        guard open.level >= .four, needsPrompt || !open.variables.isEmpty else { return false }
+        guard needsPrompt || !open.variables.isEmpty else { return false }
         return callback.event == .digits && !isFraudKey(callback)
             || callback.event == .answered && !callback.isNotification
     }
@@ -239,7 +237,7 @@ extension DomainModel.Attempt {
     /// What a callback claims after the decision; notes a fraud report, and counts a comparison.
     private mutating func lateClaim(of callback: Callback) -> AttemptState? {
         if isFraudKey(callback) { reporters.append(callback.call) }
-        guard open.level >= .three, isGuess(callback), flow.kind != .approve else {
+        guard isGuess(callback), flow.kind != .approve else {
             return claim(of: callback)
         }
         let isKnown = lateEntries.contains(callback.digits)
@@ -319,8 +317,7 @@ extension DomainModel.Attempt {
             calls[call].rank = 4
             calls[call].status = callback.status
             lastEnded = call
-            let isOnlyCall = open.level >= .four && !dials.isEmpty
-            if isOnlyCall || !calls.contains(where: \.isLive), keyPresses == 0 {
+            if !dials.isEmpty || !calls.contains(where: \.isLive), keyPresses == 0 {
                 graceEnds = time + UInt64(flow.graceSeconds) * 1000
             }
             return (.accepted, NextStep.none)

@@ -1,13 +1,12 @@
 internal import Verification
 
-/// The rules from level 2 on, as `docs/internals/state-machine.md` has them: which call gets through, and which digits are a guess.
+/// The rules as `docs/internals/state-machine.md` has them: which call gets through, and which digits are a guess.
 extension DomainModel.Attempt {
-    /// The answer of the decided attempt to a request that a node at `level` has received.
+    /// The answer of the decided attempt .
     func terminalAnswer(
         to call: String?,
         isFallback: Bool = false,
         hasReported: Bool? = nil,
-        at level: FeatureLevel,
         isCompact: Bool = false
     ) -> Answer {
         var answer = Answer(
@@ -18,27 +17,25 @@ extension DomainModel.Attempt {
             flow: flow.digest
         )
         if !isCompact { answer.variables = open.variables }
-        let isNew = open.level > .one
-        let passed = isCompact && !isNew ? nil : passedCall
-        answer.isFraud = isFraud && open.level >= .three
+        answer.isFraud = isFraud
         answer.acknowledgesFraud =
-            open.level >= .three && !isCompact && hasReported ?? reporters.contains(call)
+            !isCompact && hasReported ?? reporters.contains(call)
             && (state == .verified || !isFallback)
-        if isNew, call != nil { answer.isCallVerified = state == .verified }
+        if call != nil { answer.isCallVerified = state == .verified }
         if answer.acknowledgesFraud, state == .verified {
             (answer.isCallVerified, answer.prompt) = (false, .lateFraud)
         } else if !isCompact && isOtherCall(call)
-            || state == .verified && call != nil && call != passed && (isNew || level > .one)
+            || state == .verified && call != nil && call != passedCall
         {
             let isHandled =
-                open.level >= .four && state == .verified && flow.kind != .speak
-                && (passed == nil || !isCompact && !dials.isEmpty)
+                state == .verified && flow.kind != .speak
+                && (passedCall == nil || !isCompact && !dials.isEmpty)
             (answer.isCallVerified, answer.prompt) = (false, isHandled ? .handled : .otherCall)
         } else if isFallback {
             answer.prompt = .error
         } else if let target = open.targets.first(where: { $0.state == state }) {
             answer.next = .redirect(url: target.url)
-            answer.proof = proof(for: call ?? passed, isCompact: isCompact)
+            answer.proof = proof(for: call ?? passedCall, isCompact: isCompact)
         } else if isFraud {
             answer.prompt = .fraud
         }
@@ -54,7 +51,6 @@ extension DomainModel.Attempt {
             issuedAt: LogTime(milliseconds: decidedAt),
             expiresAt: LogTime(milliseconds: decidedAt + 300_000)
         )
-        guard open.level >= .three else { return proof }
         proof.flow = flow.name
         if !isCompact {
             proof.binding = Proof.Binding(
@@ -71,7 +67,6 @@ extension DomainModel.Attempt {
             to: callback.call,
             isFallback: callback.isFallback,
             hasReported: isFraudKey(callback) ? true : nil,
-            at: callback.level,
             isCompact: isCompact
         )
         answer.isIgnored =
@@ -80,7 +75,7 @@ extension DomainModel.Attempt {
     }
 
     func saysIgnored(_ callback: Callback) -> Bool {
-        guard open.level >= .eight, !callback.isFromPlatform else { return false }
+        guard !callback.isFromPlatform else { return false }
         return isIgnored(callback)
             || isKey(callback) && !isFraudKey(callback) && isOtherCall(callback.call)
     }
@@ -111,7 +106,7 @@ extension DomainModel.Attempt {
 
     /// Whether a key counts only after a prompt.
     var needsPrompt: Bool {
-        open.level >= .three && (flow.kind == .approve || flow.kind == .speak || flow.hasFullPrompt)
+        flow.kind == .approve || flow.kind == .speak || flow.hasFullPrompt
     }
 
     func isOtherCall(_ call: String?) -> Bool {
@@ -132,13 +127,11 @@ extension DomainModel.Attempt {
     func isIgnored(_ callback: Callback) -> Bool {
         if !dials.isEmpty, callback.isFromPlatform, isOtherCall(callback.call) { return true }
         return isKey(callback) && !isFraudKey(callback)
-            && (!wasAsked(callback) || hangsUp(after: callback) || drawsLeft == 0
-                || isUncomparedDraw(callback))
+            && (!wasAsked(callback) || hangsUp(after: callback) || drawsLeft == 0)
     }
 
     private func isDetected(_ call: String?) -> Bool {
-        open.level > .one
-            && lines.contains { $0.callback.call == call && $0.callback.answeredBy == .machine }
+        lines.contains { $0.callback.call == call && $0.callback.answeredBy == .machine }
     }
 
     /// A key that was ignored does not show that a person is there.
@@ -160,8 +153,7 @@ extension DomainModel.Attempt {
 
     /// Other digits that a platform sends under a known key have the key with a number.
     func renamed(_ callback: Callback) -> Callback {
-        guard callback.isFromPlatform, callback.event == .digits,
-            max(open.level, callback.level) > .one
+        guard callback.isFromPlatform, callback.event == .digits
         else { return callback }
         let entries = lines.filter {
             $0.callback.key.text.split(separator: ".")[0] == callback.key.text
@@ -176,13 +168,12 @@ extension DomainModel.Attempt {
 
     /// Whether wrong digits were judged before under another key.
     func isRelayed(_ callback: Callback) -> Bool {
-        open.level > .one
-            && lines.contains {
-                $0.disposition == .accepted && $0.callback.call == callback.call
-                    && $0.callback.sequence == callback.sequence
-                    && $0.callback.digits == callback.digits && !isKeyPress($0.callback)
-                    && !$0.isIgnored
-            }
+        lines.contains {
+            $0.disposition == .accepted && $0.callback.call == callback.call
+                && $0.callback.sequence == callback.sequence
+                && $0.callback.digits == callback.digits && !isKeyPress($0.callback)
+                && !$0.isIgnored
+        }
     }
 
     func isKeyPress(_ callback: Callback) -> Bool {
@@ -191,12 +182,12 @@ extension DomainModel.Attempt {
 
     func isFraudKey(_ callback: Callback) -> Bool {
         open.fraudKey != nil && callback.event == .digits && callback.digits == open.fraudKey
-            && (open.level < .three || wasAsked(callback))
+            && wasAsked(callback)
     }
 
     func isIncomplete(_ callback: Callback) -> Bool {
         let expected = answersDraw(callback) ? flow.drawnDigits : open.codeShape?.length
-        return open.level > .one && incomplete < 3 && callback.shape != nil
+        return incomplete < 3 && callback.shape != nil
             && callback.shape?.length != expected
     }
 }

@@ -65,7 +65,7 @@ extension DomainModel {
         }
         if let new {
             attempt.reservations.append(new)
-            subject?.hold(new, in: flow, isCounted: level >= .four)
+            subject?.hold(new, in: flow)
         }
         if let subject, held != nil || new != nil {
             store(subject, as: attempt.open.subject, index, time)
@@ -92,10 +92,8 @@ extension DomainModel.Subject {
         return allowed == 0 ? .max : 4 * allowed - count.guesses
     }
 
-    fileprivate mutating func hold(_ new: DomainModel.Reservation, in flow: String, isCounted: Bool)
-    {
+    fileprivate mutating func hold(_ new: DomainModel.Reservation, in flow: String) {
         counts[flow, default: .init()].heldUntil.append(new.endsAt)
-        guard isCounted else { return }
         counts[flow]?.unjudged += 1
         noteGuess(in: flow, at: new.time)
     }
@@ -123,7 +121,7 @@ extension DomainModel.Attempt {
 
     private var hasUsedUpChecks: Bool {
         failedChecks > 3 || reservations.count >= Int(open.maxTries) + 3
-            || open.level >= .four && dismissedAt != nil
+            || dismissedAt != nil
     }
 
     /// When a caller was first told to try again later.
@@ -133,14 +131,14 @@ extension DomainModel.Attempt {
 
     /// When it ends because no entry will be checked any more.
     var checksDeadline: UInt64? {
-        guard open.level >= .four, flow.checker != nil, hasUsedUpChecks else { return nil }
+        guard flow.checker != nil, hasUsedUpChecks else { return nil }
         return max(dismissedAt ?? 0, reservations.last?.endsAt ?? 0) + UInt64(flow.graceSeconds)
             * 1000
     }
 
     /// A gather leaves out one step for each other entry of its call whose result may still come.
     func skipOpenSteps(after callback: Callback, in answer: inout Answer) {
-        guard open.level >= .four, case .gather(let digits, let left, let step) = answer.next else {
+        guard case .gather(let digits, let left, let step) = answer.next else {
             return
         }
         let keys = Set(reservations.filter { $0.call == callback.call }.map(\.key))

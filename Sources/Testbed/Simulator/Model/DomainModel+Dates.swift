@@ -34,7 +34,7 @@ extension DomainModel {
             if confirmed > 0, time > lastTime + 43_200_000 {
                 doubtful.append(min(self.time(of: confirmed), lastTime)..<time)
             }
-            if confirmed == 0, level >= .six { confirmed = lastTime > 0 ? lastTime : time }
+            if confirmed == 0, level > .initial { confirmed = lastTime > 0 ? lastTime : time }
             lastTime = time
         }
 

@@ -93,7 +93,7 @@ extension DomainModel.Attempt {
         calls.first { $0.id != nil && $0.id == servedCall }
     }
 
-    /// The dial whose call is served from level 4 on.
+    /// The dial whose call  is served.
     private var servedDial: Int? {
         servedCall == nil ? newestPossibleDial : dials.lastIndex { $0.call == servedCall }
     }
@@ -125,21 +125,19 @@ extension DomainModel.Attempt {
         }
         let ringing =
             dial.status == .refused
-            ? 0 : UInt64(dial.terms.ringSeconds) + (flow.level >= .five ? 35 : 20)
+            ? 0 : UInt64(dial.terms.ringSeconds) + 35
         return ((dial.claim?.time ?? dial.askedAt) + ringing * 1000, false)
     }
 
     /// When it ends for want of a call.
     var dialDeadline: UInt64? {
         guard let dial = dials.last else { return nil }
-        if open.level >= .four, dial.claim != nil || dial.status == .refused || servedCall != nil {
+        if dial.claim != nil || dial.status == .refused || servedCall != nil {
             let ends = dials[(servedDial ?? 0)...].map(end)
             guard !ends.contains(where: \.mayBeLive) else { return nil }
             return ends.map { $0.time + UInt64(flow.graceSeconds) * 1000 }.max()
         }
-        guard servedProgress == nil else { return nil }
-        guard let claim = dial.claim else { return dial.askedAt + 120_000 }
-        return claim.time + (UInt64(dial.terms.ringSeconds) + UInt64(flow.graceSeconds) + 20) * 1000
+        return dial.askedAt + 120_000
     }
 
     fileprivate func dialConflict(at time: UInt64) -> DialConflict? {
@@ -147,10 +145,8 @@ extension DomainModel.Attempt {
         return switch dials.last?.status {
         case nil: .notDialled
         case .pending: .pending
-        case _ where open.level >= .four:
+        case .placed, .refused, .unknown:
             servedDial.flatMap { time < end(of: dials[$0]).time ? .live : nil }
-        case .placed: servedProgress?.rank == 4 ? nil : .live
-        case .refused, .unknown: nil
         }
     }
 
@@ -183,7 +179,7 @@ extension DomainModel.Attempt {
             )
         case (.pending, .refused):
             dials[at].status = .refused
-            if open.level < .four || dials.allSatisfy({ $0.status == .refused }) {
+            if dials.allSatisfy({ $0.status == .refused }) {
                 decide(.unreachable, index, time)
             }
         case (.unknown, .refused) where claim != nil: dials[at].status = .refused
@@ -206,13 +202,13 @@ extension DomainModel.Attempt {
     }
 
     private mutating func chooseServedCall() {
-        if open.level >= .four, servedProgress?.rank == 3,
+        if servedProgress?.rank == 3,
             pickUp(of: servedCall) ?? 0 > dials.last?.askedIndex ?? 0
         {
             return
         }
         let call =
-            open.level >= .four ? newestPossibleDial.flatMap { dials[$0].call } : dials.last?.call
+            newestPossibleDial.flatMap { dials[$0].call }
         if state == .open, call != servedCall { (servedCall, graceEnds) = (call, nil) }
     }
 
@@ -223,7 +219,7 @@ extension DomainModel.Attempt {
             dials[dials.count - 1].status = dial.claim == nil ? .refused : .unknown
         }
         guard state == .unreachable, graceEnds == nil else { return }
-        let isSilent = open.level >= .four && reports(of: dial.call).isEmpty
+        let isSilent = reports(of: dial.call).isEmpty
         dialFailure = dials.last?.status == .refused ? .notPlaced : isSilent ? .noCallback : nil
     }
 }

@@ -9,15 +9,8 @@ extension DomainModel.Attempt {
     /// Once a call has heard the code, any key repeats it.
     func hasPassedDraw(_ callback: Callback) -> Bool {
         let length =
-            open.level < .six
-            ? callback.draw.length : callback.draw.agentKeys > 0 ? callback.shape?.length ?? 0 : 0
+            callback.draw.agentKeys > 0 ? callback.shape?.length ?? 0 : 0
         return length == flow.drawnDigits || readings.contains { $0.call == callback.call }
-    }
-
-    /// A node below level 4 does not compare the digits, and level 6 draws other ones.
-    func isUncomparedDraw(_ callback: Callback) -> Bool {
-        answersDraw(callback) && callback.level < (open.level < .six ? .four : .six)
-            && !hasPassedDraw(callback)
     }
 
     /// What follows other digits than the drawn ones in a `speak` flow.

@@ -17,7 +17,7 @@ extension DomainModel {
             if !isInChain(id) || !isInChain(attempt.previous) { attempt.previous = nil }
             let name = attempt.open.subject
             if standing(of: id) == .whole, attempt.previous == nil, current(name)?.newest == id,
-                level < .four || erasure.liftsProtections || !isProtected(name, at: time)
+                erasure.liftsProtections || !isProtected(name, at: time)
             {
                 eraseSubject(name, index)
             }

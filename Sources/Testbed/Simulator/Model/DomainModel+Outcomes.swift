@@ -20,7 +20,7 @@ extension DomainModel {
             var opens: [UInt64] = []
             /// When the reservations end that hold one of its guesses each.
             var heldUntil: [UInt64] = []
-            /// Requests to the checker without a verdict, from level 4 on.
+            /// Requests to the checker without a verdict.
             var unjudged = 0
             /// The number of the last timed lock that it had a part in, under a ceiling.
             var lastLock: UInt32 = 0
@@ -40,7 +40,7 @@ extension DomainModel {
         /// The entry that made this version.
         var index: UInt64 = 0
         var limit: GuessLimit
-        /// By flow, and under the empty name those from before level 3; their order never matters.
+        /// By flow; their order never matters.
         var counts: [String: Count] = [:]
         /// Of the failures that count towards `limit`.
         var failedAt: UInt64 = 0
@@ -97,7 +97,7 @@ extension DomainModel {
                 settled.guessLock(of: $0)?.endsAt?.milliseconds ?? .max <= time
             }
             for (flow, count) in counts where ended.contains(flow) {
-                let number = count.guesses > 0 && !flow.isEmpty ? numberOfNextLock(of: flow) : nil
+                let number = count.guesses > 0 ? numberOfNextLock(of: flow) : nil
                 settled.counts[flow]?.reset()
                 settled.counts[flow]?.lastLock = number ?? count.lastLock
             }
@@ -110,22 +110,21 @@ extension DomainModel {
             if counts[flow]?.ownLimit == nil { failedAt = time }
         }
 
-        /// From level 4 on, an open changes no limit that holds a lock, and removes none that has guesses.
+        /// An open changes no limit that holds a lock, and removes none that has guesses.
         fileprivate mutating func takeLimits(
             of open: OpenAttempt,
-            in flow: String,
-            at level: FeatureLevel
+            in flow: String
         ) {
             let own = open.flowLimits.guessLimit
-            let keepsShared = level >= .four && guessLock(of: "") != nil
+            let keepsShared = guessLock(of: "") != nil
             let old = counts[flow]?.ownLimit?.failures ?? 0
             let shared = (keepsShared ? limit : open.guessLimit).failures
             let keepsOwn =
-                level >= .four && counts[flow]?.guesses ?? 0 > 0
+                counts[flow]?.guesses ?? 0 > 0
                 && (own == nil && old > 0 && (shared == 0 || old < shared)
                     || guessLock(of: flow) != nil)
             if !keepsShared { limit = open.guessLimit }
-            if !keepsOwn, open.level >= .three { counts[flow, default: .init()].ownLimit = own }
+            if !keepsOwn { counts[flow, default: .init()].ownLimit = own }
         }
 
         func status(at time: UInt64) -> (failures: UInt32, isLocked: Bool) {
@@ -175,24 +174,23 @@ extension DomainModel {
     /// Why the limits that an open carries refuse its attempt, if they do.
     mutating func admit(_ attempt: Attempt) -> Refusal? {
         let (open, flow, now) = (attempt.open, attempt.flow.name, attempt.openedAt)
-        guard open.level > .one else { return nil }
         let known = current(open.subject)?.settled(at: now)
         var subject = known ?? Subject(limit: open.guessLimit)
-        subject.takeLimits(of: open, in: flow, at: level)
+        subject.takeLimits(of: open, in: flow)
         subject = subject.settled(at: now)
         var refusal = subject.lock(of: flow).map(Refusal.subjectLocked)
         let span = UInt64(open.flowLimits.maxAttempts?.seconds ?? 0) * 1000
-        if refusal == nil, open.level >= .three, span > 0 || level < .four {
+        if refusal == nil, span > 0 {
             let recent = (subject.counts[flow]?.opens ?? []).filter { $0 + span > now }
             if let window = open.flowLimits.maxAttempts, recent.count >= window.count {
                 let end = recent[recent.count - Int(window.count)] + span
                 refusal = .attemptLimit(window, until: LogTime(milliseconds: end))
             } else {
-                subject.counts[flow]?.opens = span > 0 ? recent + [now] : []
+                subject.counts[flow]?.opens = recent + [now]
             }
         }
         if refusal == nil { subject.newest = open.attempt }
-        if refusal == nil || open.level == .two || !subject.hasState(of: known) {
+        if refusal == nil || !subject.hasState(of: known) {
             store(subject, as: open.subject, attempt.openIndex, max(attempt.expiresAt, now + span))
         }
         return refusal
@@ -200,7 +198,7 @@ extension DomainModel {
 
     /// The settled subject, if its locks apply to the attempt.
     func limitingSubject(of attempt: Attempt, at time: UInt64) -> Subject? {
-        attempt.state == .open && attempt.open.level > .one
+        attempt.state == .open
             ? current(attempt.open.subject)?.settled(at: time) : nil
     }
 
@@ -218,7 +216,7 @@ extension DomainModel {
         if subject.fraudEnds == 0 { raise(.subjectLocked, isFraud: true, after, index, time) }
         let end = time + UInt64(seconds) * 1000
         if end >= subject.fraudEnds {
-            (subject.fraudBegan, subject.fraudEnds) = (level >= .six ? time : nil, end)
+            (subject.fraudBegan, subject.fraudEnds) = (time, end)
         }
         store(subject, as: after.open.subject, index, time + UInt64(seconds) * 1000)
     }
@@ -229,18 +227,17 @@ extension DomainModel {
         _ index: UInt64,
         _ time: UInt64
     ) {
-        guard attempt.open.level > .one, attempt.flow.kind != .approve,
+        guard attempt.flow.kind != .approve,
             let stored = current(attempt.open.subject)
         else { return }
         var subject = stored.settled(at: time)
-        let flow = level >= .three ? attempt.flow.name : ""
+        let flow = attempt.flow.name
         guard subject.lock(of: flow) == nil else { return }
-        let isShared = subject.counts[flow]?.ownLimit == nil
         if isWrong {
             subject.counts[flow, default: .init()].failures += 1
             subject.noteGuess(in: flow, at: time)
         } else {
-            for name in isShared ? [flow, ""] : [flow] { subject.counts[name]?.reset() }
+            subject.counts[flow]?.reset()
         }
         guard !subject.hasState(of: stored) else { return }
         store(subject, as: attempt.open.subject, index, time)
@@ -257,7 +254,7 @@ extension DomainModel {
     }
 
     mutating func noteDecision(of id: AttemptID) {
-        guard let attempt = attempts[id], attempt.decidedIndex > activation(of: .two) else {
+        guard let attempt = attempts[id] else {
             return
         }
         decisions.append(
@@ -266,7 +263,7 @@ extension DomainModel {
                 state: attempt.state,
                 index: attempt.decidedIndex,
                 time: attempt.decidedAt,
-                isFraud: attempt.isFraud && level >= .three,
+                isFraud: attempt.isFraud,
                 dialFailure: attempt.dialFailure
             )
         )
@@ -279,7 +276,6 @@ extension DomainModel {
         _ index: UInt64,
         _ time: UInt64
     ) {
-        guard level >= .three else { return }
         alerts.append(
             Decided(
                 attempt: attempt.open.attempt,

@@ -55,7 +55,6 @@ struct DomainModel {
         var incomplete = 0
         var keyPresses = 0
         var isFraud = false
-        // From here to `wasLocked`, only level 3 and later use them.
         /// Callbacks whose response had the prompt, and those whose response had the code.
         var prompts: [Callback] = []
         var readings: [Callback] = []
@@ -122,11 +121,11 @@ struct DomainModel {
     /// Whether the newest entry opened an attempt whose ID carries a time, and was one's before.
     private(set) var runsAgain = false
     var activations: [(level: FeatureLevel, index: UInt64)] = []
-    var level: FeatureLevel { activations.map(\.level).max() ?? .one }
+    var level: FeatureLevel { activations.map(\.level).max() ?? .initial }
     /// What the feed and the alerts have to be.
     var decisions: [Decided] = []
     var alerts: [Decided] = []
-    /// The newest open of level 3 that named each call; looked up only.
+    /// The newest open  that named each call; looked up only.
     private var callOwners: [String: AttemptID] = [:]
     /// Every version of each subject, oldest first; looked up only.
     var subjects: [String: [Subject]] = [:]
@@ -229,7 +228,7 @@ struct DomainModel {
             openIndex: index,
             idTime: times[opening.attempt],
             expiresAt: time + UInt64(opening.expiresInSeconds) * 1000,
-            lead: opening.level >= .six ? dates.lead : 0
+            lead: dates.lead
         )
         if opening.isClientLimited,
             let owner = opening.call.flatMap({ callOwners[$0] }).flatMap({ attempts[$0] }),
@@ -250,7 +249,7 @@ struct DomainModel {
             askedCalls.append((dial.destination.digest, time))
             attempt.dials = [PlacedDial(terms: dial.terms, askedIndex: index, askedAt: time)]
         }
-        if opening.level >= .three, let call = opening.call { callOwners[call] = opening.attempt }
+        if let call = opening.call { callOwners[call] = opening.attempt }
         attempt.note(index)
         runsAgain = attempt.idTime != nil && attempts[opening.attempt] != nil
         attempts[opening.attempt] = attempt

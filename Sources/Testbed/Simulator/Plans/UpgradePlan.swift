@@ -21,7 +21,7 @@ struct UpgradePlan: Sendable {
     private(set) var first = Release.current
     /// In the order of time; the last one of each node is to the current release.
     private(set) var switches: [Switch] = []
-    /// From then on an operator tries to finish the upgrade; `nil`: the cluster stays at its level.
+    /// From then on an operator tries to finish the upgrade; `nil` in a run that needs none.
     private(set) var finishAt: UInt64?
     /// The node that is rolled back just after it has announced the new level, if any is.
     private(set) var lateRollback: Int?
@@ -32,24 +32,10 @@ struct UpgradePlan: Sendable {
     init(seed: UInt64, nodes: Int, until end: UInt64, mayRestart: Bool) {
         var random = SeededRandom(seed: seed, stream: "upgrade")
         // A new cluster needs an operator too, if its founders restart before they have activated the level.
-        finishAt = end
-        switch random.below(100) as UInt64 {
-        case ..<45 where seed.isMultiple(of: 2): first = Release(level: .one, major: 0, minor: 1, patch: 0)
-        case ..<45: first = Release(level: .two, major: 0, minor: 2, patch: 0)
-        case ..<60 where seed.isMultiple(of: 2):
-            first = Release(level: .four, major: 0, minor: 4, patch: 0)
-        case ..<60: first = Release(level: .three, major: 0, minor: 3, patch: 0)
-        case ..<68: first = Release(level: .five, major: 0, minor: 5, patch: 0)
-        case ..<74: first = Release(level: .six, major: 0, minor: 6, patch: 0)
-        case ..<78: first = Release(level: .seven, major: 0, minor: 7, patch: 0)
-        case ..<81: first = Release(level: .eight, major: 0, minor: 8, patch: 0)
-        default: return
-        }
-        guard mayRestart, random.chance(percent: 85) else {
-            finishAt = nil
-            return
-        }
-        let finish = random.between(end / 8, end / 4 * 3)
+        finishAt = min(end, 10 * WorldPlan.second)
+        guard mayRestart, random.chance(percent: 20) else { return }
+        first = Self.previous
+        let finish = random.between(end / 8, end / 2)
         for node in 0..<nodes {
             let releases: [Release] =
                 random.chance(percent: 30) ? [.current, first, .current] : [.current]

@@ -1,4 +1,5 @@
 internal import Digest
+internal import Requests
 internal import Verification
 
 /// What a platform or a caller sends to a node.
@@ -12,6 +13,14 @@ enum Post: Sendable {
     case read
     /// What the node itself knows, however old that is.
     case localRead
+
+    var kind: RequestHandler.Kind {
+        switch self {
+        case .open: .open
+        case .callback, .poll: .change
+        case .read, .localRead: .read
+        }
+    }
 }
 
 /// A post of the plan: when, where, and how stubbornly.
@@ -31,7 +40,6 @@ struct AttemptPlan: Sendable {
     let id: AttemptID
     /// The time that the ID carries, in milliseconds since the Unix epoch; nil: none.
     let idTime: UInt64?
-    /// At level 1, `speak` and `approve` are opened as `code`.
     let kind: FlowKind
     var subject: String
     let challenge: [UInt8]?
@@ -41,7 +49,7 @@ struct AttemptPlan: Sendable {
     let targets: [Target]
     /// False for attempts that only callbacks speak of.
     let isOpened: Bool
-    /// What the open says at level 2.
+    /// What the open says.
     let call: String?
     let hasProof: Bool
     let generates: Bool
@@ -49,7 +57,7 @@ struct AttemptPlan: Sendable {
     var posts: [PlannedPost] = []
     let seed: UInt64
 
-    /// From level 4 on, its flow has drawn digits or a full prompt.
+    /// Its flow has drawn digits or a full prompt.
     var needsPerson: Bool { challenge != nil && seed % 7 < (kind == .code ? 2 : 4) }
 }
 
@@ -63,8 +71,10 @@ enum Flows {
         define("app", .confirm, "Please confirm."), define("app", .confirm, "Confirm in the app."),
     ]
 
-    /// By the level, from 2, and by the kind's raw value, from 1.
-    private static let plain = (2...FeatureLevel.newest.number).map { all(at: FeatureLevel($0)) }
+    /// By the level, from the floor, and by the kind's raw value, from 1.
+    private static let plain = (FeatureLevel.floor.number...FeatureLevel.newest.number).map {
+        all(at: FeatureLevel($0))
+    }
     private static let forPeople = plain.map { $0.map { $0.map(needingPerson) } }
 
     private static func all(at level: FeatureLevel) -> [[FlowDefinition]] {
@@ -79,8 +89,7 @@ enum Flows {
     static func versions(of kind: FlowKind, at level: FeatureLevel, needsPerson: Bool = false)
         -> [FlowDefinition]
     {
-        guard level > .one else { return kind == .confirm ? confirm : code }
-        let flows = (needsPerson && level >= .four ? forPeople : plain)[Int(level.number) - 2]
+        let flows = (needsPerson ? forPeople : plain)[Int(level.number - FeatureLevel.floor.number)]
         return flows[Int(kind.rawValue) - 1]
     }
 
@@ -109,10 +118,8 @@ enum Flows {
             var flow = old
             flow.kind = kind
             flow.call = CallSettings(level: level, speech: old.speech)
-            if level >= .three {
-                flow.name = ["login", "app", "otp", "payment"][Int(kind.rawValue) - 1]
-                flow.call?.offersFraudKey = kind == .speak
-            }
+            flow.name = ["login", "app", "otp", "payment"][Int(kind.rawValue) - 1]
+            flow.call?.offersFraudKey = kind == .speak
             flow.call?.hangsUpOnMachine = version > 0
             flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
             return flow

@@ -198,7 +198,7 @@ package struct WorldPlan: Sendable {
         drawPace(seed)
         let hasOperators = story == nil || story == .lostChange
         upgrade = UpgradePlan(seed: seed, nodes: nodes, until: chaosEnds, mayRestart: hasOperators)
-        if hasOperators, upgrade.finishAt != nil, !faults.contains(where: \.countsFromLeader) {
+        if hasOperators, !faults.contains(where: \.countsFromLeader) {
             members = MembershipPlan(seed: seed, nodes: nodes)
         }
         attempts = WorkloadPlan.draw(options, nodes: nodes, until: chaosEnds, hasTime: forgets)

@@ -22,7 +22,6 @@ extension World {
         var (request, host) = (request, host(of: process))
         let feedOrigin = process.replica.machine.feed.origin
         let level = process.replica.machine.level
-        guard level >= .three else { return }
         if case .dial = request.post, feedOrigin == nil { return }
         var step = request.handler.admit(&process.replica, at: instant(of: process))
         if case .admitted = step {
@@ -36,13 +35,10 @@ extension World {
             case (.open(let open), .waiting(.commit(let id)), _):
                 checker.submitted(.open(open.command), as: id)
             case (
-                .dial(let key, var terms, let origin), .waiting(.commit(let id)),
+                .dial(let key, let terms, let origin), .waiting(.commit(let id)),
                 .dial(_, let attempt)
             ):
                 let flow = checker.model.attempts[attempt]?.flow.name ?? ""
-                if process.replica.machine.level(of: attempt)?.rules.limitsDialQueue != true {
-                    terms.queue = nil
-                }
                 let again = DialCommand.Action.again(key: key, flow: flow, terms)
                 checker.submitted(.dial(DialCommand(again, of: attempt, origin: origin)), as: id)
             default: break

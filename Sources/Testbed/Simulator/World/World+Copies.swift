@@ -118,7 +118,7 @@ extension World {
     /// All nodes are healthy, and have the same state and origin under a new leader.
     private func isSettled(_ cluster: CopiedCluster, after oldEnd: LogIndex) -> Bool {
         guard let first = cluster.processes[0], first.replica.appliedIndex > oldEnd,
-            first.replica.feedOrigin != nil || !first.replica.machine.clusterRules.hasFeed
+            first.replica.feedOrigin != nil || !first.replica.machine.has(.outcomes)
         else { return false }
         return cluster.processes.allSatisfy { process in
             guard let process else { return false }

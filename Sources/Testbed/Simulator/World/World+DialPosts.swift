@@ -61,7 +61,8 @@ extension World {
         guard let process = host.process, !host.isPaused, !host.isCorrupt else { return }
         telephony.lastContext += 1
         let handler = RequestHandler(
-            attempt,
+            .change,
+            of: attempt,
             context: telephony.lastContext,
             arrivedAt: instant(of: process)
         )

@@ -50,7 +50,7 @@ extension World {
     func erase(_ person: Int, _ single: AttemptID?) {
         let host = erasures.random.pick(members)
         guard let person = plan.upkeep?.people[person], let process = host.process, !host.isPaused,
-            process.replica.machine.level >= .three
+            !process.replica.isBelowFloor
         else { return }
         if isHealing { confirmDate(at: process) }
         var request = ErasureRequest(person: person, acknowledged: UInt64(oracle.acknowledgedIndex))
@@ -141,8 +141,7 @@ extension World {
     private func nextBatch(_ request: ErasureRequest, _ process: Process) {
         var request = request
         if let batch = request.batches?.next(
-            as: origin(at: host(of: process)).request,
-            process.replica.machine.clusterRules
+            as: origin(at: host(of: process)).request
         ) {
             return commit(batch, request, process)
         }

@@ -105,14 +105,15 @@ extension World {
                 let unknown = AttemptID("unknown"),
                 let key = CallbackKey(provider: Callback.ownProvider, chosen: "cancel")
             else { continue }
-            // Every level has this command, and it touches no attempt.
-            let cancel = Callback(
+            // It touches no attempt.
+            var cancel = Callback(
                 key,
                 .cancel,
                 of: unknown,
                 from: Callback.ownProvider,
                 origin(at: host)
             )
+            cancel.level = .floor
             operate(.callback(cancel), at: host)
         }
     }

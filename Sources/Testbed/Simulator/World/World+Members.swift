@@ -126,7 +126,7 @@ extension World {
     }
 
     private func chooseChange() -> MemberChange? {
-        guard let fewest = plan.members?.fewestVoters, checker.model.level > .one else {
+        guard let fewest = plan.members?.fewestVoters, checker.model.level > .initial else {
             return nil
         }
         let membership = checker.members.committed

@@ -87,12 +87,11 @@ extension World {
 
     func serve(_ post: PINPost, at node: Int) {
         let host = hosts[serving(node)]
-        guard let process = host.process, !host.isPaused, !host.isCorrupt,
-            process.replica.machine.level >= .three
-        else { return }
+        guard let process = host.process, !host.isPaused, !host.isCorrupt else { return }
         pins.lastContext += 1
         let handler = RequestHandler(
-            post.attempt.id,
+            post.callback == nil ? .open : .change,
+            of: post.attempt.id,
             context: pins.lastContext,
             arrivedAt: instant(of: process)
         )

@@ -50,7 +50,7 @@ extension World {
         }
         let host = hosts[node]
         guard let process = host.process, !host.isPaused, !host.isCorrupt, host.standing == .member,
-            checker.model.level > .one
+            checker.model.level >= .floor
         else { return }
         checkWebhookCursors(host, process)
         consume(host, process)
@@ -179,7 +179,7 @@ extension World {
             return local.check(found, ofCall: call)
         case _ where applied < first: return "it misses entry \(first), acknowledged before"
         case (.needsUpgrade, _):
-            return applied < checker.model.activation(of: stream.level)
+            return applied < checker.model.activation(of: .floor)
                 ? nil : "it asks for an upgrade"
         case (.beyondEnd(let count), .feed(let range)):
             return current.checkBeyondEnd(count: count, for: range)

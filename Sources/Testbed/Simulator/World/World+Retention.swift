@@ -23,7 +23,7 @@ extension World {
     func checkLogs() {
         guard plan.keepsLog, let healedAt, now > healedAt + 60 * WorldPlan.second else { return }
         var mark = checker.model.kept.marks.details
-        if let seconds = plan.upkeep?.logSeconds, checker.model.level >= .three {
+        if let seconds = plan.upkeep?.logSeconds, checker.model.level >= .floor {
             mark = max(mark, (checker.committed.last?.time ?? 0) - 1000 * seconds)
         }
         guard let first = checker.committed.first(where: { $0.time >= mark }) else { return }

@@ -6,15 +6,14 @@ import Verification
 struct DetectedMachineTests {
     @Test(
         "jambonz gets verbs only to hang up",
-        arguments: [FeatureLevel.three, .four],
-        [false, true]
+        arguments: [false, true]
     )
-    func jambonz(level: FeatureLevel, hangsUp: Bool) throws {
+    func jambonz(hangsUp: Bool) throws {
         for who in ["human", "machine"] {
-            let stage = try Stage(.jambonz, level: level) { $0.hangsUpOnMachine = hangsUp }
+            let stage = try Stage(.jambonz) { $0.hangsUpOnMachine = hangsUp }
             try stage.send(.answer)
             let reply = try stage.send(.machine, changing: ["type": "amd_\(who)_detected"])
-            let ends = hangsUp && who == "machine" && level == .four
+            let ends = hangsUp && who == "machine"
             #expect(reply.text == (ends ? #"[{"verb":"hangup"}]"# : "[]"))
         }
     }

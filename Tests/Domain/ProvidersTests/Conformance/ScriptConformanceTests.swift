@@ -106,17 +106,16 @@ import Verification
 
     @Test(
         "no document has a template's tag",
-        arguments: [Platform.telnyx, .signalwire],
-        [FeatureLevel.one, .two, .newest]
+        arguments: [Platform.telnyx, .signalwire]
     )
-    func templates(platform: Platform, level: FeatureLevel) throws {
+    func templates(platform: Platform) throws {
         var recorded = Speech("")
         recorded.audio = "https://bank.example/{{From}}.wav"
         let verbs: [CallScript.Verb] = [
             .say(Speech("{{{a}}} {{\u{301}#b}} {c}", voice: "{{d}}")), .say(recorded),
             .leave("https://bank.example/?a={{{To}}}"),
         ]
-        let document = try render(verbs, on: platform) { $0.level = level }
+        let document = try render(verbs, on: platform)
         #expect(!document.response.body.contains(Array("{{".utf8)))
         #expect(
             document.played == [
@@ -157,7 +156,7 @@ import Verification
         )
     }
 
-    @Test("every VoiceXML error returns to the calling page, from level 3")
+    @Test("every VoiceXML error returns to the calling page")
     func voiceXMLErrors() throws {
         let hello = CallScript.Verb.say(Speech("Hello."))
         let cases: [([CallScript.Verb], String)] = [
@@ -173,7 +172,6 @@ import Verification
                 handler.hasPrefix(#"<var name="state" expr="&#39;\#(state)&#39;"/>"#)
                     && handler.contains("<return ")
             )
-            #expect(try !render(verbs, on: .vxml) { $0.level = .two }.text.contains(#""error""#))
         }
     }
 }

@@ -26,7 +26,6 @@ final class Stage {
         code: String = Stage.code,
         call: String? = nil,
         variables: [String: String] = [:],
-        level: FeatureLevel = .newest,
         configure: (inout CallSettings) -> Void = { _ in }
     ) throws {
         self.platform = platform
@@ -44,7 +43,7 @@ final class Stage {
             expirySeconds: 600,
             waitSeconds: 2
         )
-        var settings = CallSettings(level: level, speech: flow.speech)
+        var settings = CallSettings(level: .newest, speech: flow.speech)
         configure(&settings)
         flow.call = settings
         flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))

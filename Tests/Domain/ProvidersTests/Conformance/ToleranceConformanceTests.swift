@@ -166,12 +166,11 @@ struct ToleranceConformanceTests {
 
     @Test(
         "variables cannot form a template's tag",
-        arguments: [Platform.telnyx, .signalwire],
-        [FeatureLevel.two, .newest]
+        arguments: [Platform.telnyx, .signalwire]
     )
-    func templates(platform: Platform, level: FeatureLevel) throws {
+    func templates(platform: Platform) throws {
         for (a, b) in [("{{From}}", ""), ("{{#x}} Ltd", ""), ("{", "{To}}"), ("{{", "{To}}}")] {
-            let stage = try Stage(platform, variables: ["a": a, "b": b], level: level) {
+            let stage = try Stage(platform, variables: ["a": a, "b": b]) {
                 $0[.first] = Speech("{a}{b}")
             }
             let document = try stage.send(.answer)

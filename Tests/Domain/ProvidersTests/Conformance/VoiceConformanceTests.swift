@@ -8,12 +8,10 @@ struct VoiceConformanceTests {
     private func sent(
         _ platform: Platform,
         _ language: String,
-        _ voice: String = "",
-        level: FeatureLevel = .newest
+        _ voice: String = ""
     ) throws -> String {
         let stage = try Stage(platform) {
             $0[.first] = Speech("First.", language: language, voice: voice)
-            $0 = $0.reduced(to: level) ?? $0
         }
         let document = try stage.send(.answer)
         let tag = document.text.firstMatch(of: /(?:language|locale|xml:lang)(?:=|":)"([^"]*)"/)
@@ -112,13 +110,7 @@ struct VoiceConformanceTests {
 
     @Test("US English gets no voice", arguments: Platform.allCases)
     func english(platform: Platform) throws {
-        #expect(try sent(platform, "en-US") == sent(platform, "en-US", level: .two))
-    }
-
-    @Test("an attempt of level 2 keeps its responses")
-    func olderLevel() throws {
-        #expect(try sent(.vonage, "de", level: .two) == "de")
-        #expect(try sent(.plivo, "es-MX", "alice", level: .two) == "es-MX alice")
+        #expect(try sent(platform, "en-US").hasSuffix("en-US"))
     }
 
     @Test("the languages of the built-in prompts are spoken", arguments: Platform.allCases)

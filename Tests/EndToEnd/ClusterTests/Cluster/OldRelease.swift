@@ -4,6 +4,7 @@ import FoundationEssentials
 import HTTP
 import Providers
 import Testing
+import Verification
 
 /// What an earlier release wrote and answered: the files `Fixtures/level-N-*`.
 struct OldRelease {
@@ -23,6 +24,7 @@ struct OldRelease {
     }
 
     let level: Int
+    var isServed: Bool { level >= FeatureLevel.floor.number }
     /// Also the start of its files' names.
     private let clusterName: String
 
@@ -105,7 +107,12 @@ struct OldRelease {
             try #require(restored.status == 0, "\(restored.errors)")
             try cluster.start(node)
         }
-        try cluster.awaitReady()
+        try awaitStart(cluster)
+    }
+
+    /// Waits for nodes that have this release's data, and have not finished the upgrade.
+    func awaitStart(_ cluster: LocalCluster) throws {
+        try isServed ? cluster.awaitReady() : cluster.awaitUnfinishedUpgrade()
     }
 
     /// Repeats the recorded requests, or only those whose target contains `part`.
@@ -170,7 +177,7 @@ extension OldRelease {
     func upgradeDirectory(_ cluster: LocalCluster, checking check: NodeCheck) throws {
         try unpack("directory.txt", into: cluster.dataDirectory(of: 1))
         try cluster.start(1)
-        try cluster.awaitReady()
+        try awaitStart(cluster)
         let origin = try recordedFeed().origin
         try upgrade(cluster) { active in
             try expectRecordedState(cluster, at: 1)
@@ -264,7 +271,8 @@ extension OldRelease {
             let page: FeedPageDocument = try cluster.decode(response)
             return page.items.count > recorded.count
         }
-        try expectRecordedResponses(cluster, at: node)
+        let isReady = try cluster.view(of: node).level >= FeatureLevel.floor.number
+        try expectRecordedResponses(cluster, onlyReads: !isReady, at: node)
 
         let items = try cluster.feedPage("?limit=1000", at: node).items
         #expect(Array(items.dropLast()) == recorded)

@@ -66,7 +66,7 @@ enum PeerSamples {
                 Membership([Member(node, isVoter: true)], removed: [NodeID(2)], index: last.index)
             ),
             .cosignature([UInt8](1...76)), .services(services), .details(details),
-            .webhooks([.init(name: "crm", states: [.verified], flows: .init(["login"]))]),
+            .webhooks([.init(name: "crm", flows: .init(["login"]))]),
             .roundTrips(RoundTripReport([.init(node: node, roundTrip: 217_000, silence: 40)])),
         ]
     }

@@ -4,7 +4,7 @@ import HTTP
 import Providers
 import Verification
 
-/// JSON, JSON5 and forms, alone and as bodies of the API: a choice of reader, a feature level, and the text.
+/// JSON, JSON5 and forms, alone and as bodies of the API: a choice of reader, and the text.
 struct BodiesTarget: FuzzTarget {
     static let name = "bodies"
     static let dictionaryFolders = ["JSON", "Bodies", "Pronunciation"]
@@ -19,7 +19,7 @@ struct BodiesTarget: FuzzTarget {
     /// The flows are those of the newest release's backup.
     init() throws {
         var flows: [String: ConfiguredFlow] = [:]
-        for case .defineFlow(let flow) in try ReleasedBackup(level: .nine).commands() {
+        for case .defineFlow(let flow) in try ReleasedBackup(level: .floor).commands() {
             var settings = FlowSettings(name: flow.name, kind: flow.kind)
             (settings.call, settings.digits) = (flow.call, Int(flow.digits))
             settings.decimalMark = "."
@@ -70,7 +70,6 @@ struct BodiesTarget: FuzzTarget {
     func run(_ input: [UInt8]) throws -> Bool {
         var rest = input[...]
         let reader = rest.take(oneOf: Reader.allCases)
-        let level = rest.take(oneOf: Example.levels)
         let text = Array(rest)
         let isJSON = text.first == UInt8(ascii: "{")
         let type = isJSON ? "application/json" : "application/x-www-form-urlencoded"
@@ -80,7 +79,7 @@ struct BodiesTarget: FuzzTarget {
             switch reader {
             case .json: return try readJSON(text)
             case .form: return try readForm(text)
-            case .open: _ = try bodies.open(attempt, request, origin: Example.origin, level: level)
+            case .open: _ = try bodies.open(attempt, request, origin: Example.origin)
             case .callback:
                 let read = try bodies.callback(attempt, request, origin: Example.origin)
                 try read.callback.checkDecodes()

@@ -32,7 +32,7 @@ struct FilesTarget: FuzzTarget {
 
     init() throws {
         backup = try FixtureDisk(fixture: "backup-1.txt")
-        newest = try ReleasedBackup(level: .nine)
+        newest = try ReleasedBackup(level: .floor)
         newestManifest = try newest.manifest()
         directory = try FixtureDisk(fixture: "directory-2.txt")
         try addIndexAndIntake()
@@ -109,7 +109,7 @@ struct FilesTarget: FuzzTarget {
 
         var intake = IntakeJournal(configuration.journal, fileSize: 2 * Self.fileSize)
         let callback = try require(
-            ReleasedBackup(level: .one).commands().first {
+            ReleasedBackup(level: .initial).commands().first {
                 if case .callback = $0 { true } else { false }
             },
             "the log has a callback"
@@ -139,7 +139,9 @@ struct FilesTarget: FuzzTarget {
             where kinds.insert(command.kind).inserted {
                 _ = machine.apply(command, at: EntryIndex(UInt64(kinds.count) + 1), time: time)
             }
-            return [machine.encodeHead(), try ReleasedBackup(level: .two).manifest().head]
+            return [
+                machine.encodeHead(), try ReleasedBackup(level: FeatureLevel(2)).manifest().head,
+            ]
         }
     }
 

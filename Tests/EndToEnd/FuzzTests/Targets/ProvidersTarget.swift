@@ -3,7 +3,7 @@ import Providers
 import Text
 import Verification
 
-/// A platform's callback: choices of platform, sender, URL and feature level, and then lines.
+/// A platform's callback: choices of platform, sender and URL, and then lines.
 ///
 /// The lines are the query, the stamp, headers up to an empty line, and the body.
 struct ProvidersTarget: FuzzTarget {
@@ -69,7 +69,6 @@ struct ProvidersTarget: FuzzTarget {
             origins: [origin],
             keys: Example.keys,
             now: Example.now,
-            level: rest.take(oneOf: Example.levels),
             attempt: isAtFixedURL ? nil : attempt,
             isAtFixedURL: isAtFixedURL
         )

@@ -52,8 +52,7 @@ struct AnswerBodyTests {
         let answer = answer(.verified, .hangup)
         for disposition in Disposition.allCases where disposition != .mismatched {
             let response = AnswerBody.response(
-                Decision(disposition: disposition, answer: answer),
-                under: FeatureLevel.newest.rules
+                Decision(disposition: disposition, answer: answer)
             )
             #expect(response.status == 200)
             #expect(response.contentType == "application/json")
@@ -69,14 +68,12 @@ struct AnswerBodyTests {
             answer: answer(.verified, .hangup),
             differs: ["digits", "sequence"]
         )
-        let newest = AnswerBody.response(decision, under: FeatureLevel.newest.rules)
-        #expect(Fixture.text(newest.body).contains("this call, event and sequence"))
-        let response = AnswerBody.response(decision, under: FeatureLevel.five.rules)
+        let response = AnswerBody.response(decision)
         #expect(response.status == 422)
         #expect(response.headers.first("verdict-disposition") == "mismatched")
         #expect(
             Fixture.text(response.body)
-                == #"{"type":"urn:verdict:problem:mismatched","title":"The key was used with another meaning","status":422,"detail":"the key was used before with other values; nothing moved","differs":["digits","sequence"]}"#
+                == #"{"type":"urn:verdict:problem:mismatched","title":"The key was used with another meaning","status":422,"detail":"this call, event and sequence, or this Idempotency-Key, came before with other content; the first callback stands, so give a new one its own sequence or key","differs":["digits","sequence"]}"#
         )
     }
 

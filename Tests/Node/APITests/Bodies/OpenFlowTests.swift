@@ -42,14 +42,13 @@ struct OpenFlowTests {
         )
     }
 
-    private func open(_ body: String, level: FeatureLevel = .two, salt: UInt64 = 1) throws
+    private func open(_ body: String, salt: UInt64 = 1) throws
         -> BodyReader.Opening
     {
         var opening = try reader.open(
             attempt,
             Fixture.request(body),
             origin: Fixture.origin,
-            level: level,
             salt: Salt(high: salt, low: salt)
         )
         opening.open = IncomingOpen(opening.open, of: opening.flow).command
@@ -74,25 +73,21 @@ struct OpenFlowTests {
     )
     func fullPrompt(members: String, field: String) {
         let body = #"{"flow":"transfer",\#(members)}"#
-        let problem = #expect(throws: Problem.self) { try open(body, level: .newest) }
+        let problem = #expect(throws: Problem.self) { try open(body) }
         #expect(problem?.status == 400 && problem?.field == field)
-        let early = #expect(throws: Problem.self) { try open(body, level: .three) }
-        #expect(early?.status == 409)
     }
 
     private func strict(
         _ variables: String = #""sum":"1.250,00 €","who":"A. B""#,
-        level: FeatureLevel = .five,
         salt: UInt64 = 1
     ) throws -> BodyReader.Opening {
         try open(
             #"{"flow":"strict","challenge":{"generate":true},"variables":{\#(variables)}}"#,
-            level: level,
             salt: salt
         )
     }
 
-    @Test("the log has each value as it was sent, and from level 5 on as it is spoken")
+    @Test("the log has each value as it was sent, and as it is spoken")
     func spokenForms() throws {
         let command = try strict().open
         #expect(
@@ -103,14 +98,6 @@ struct OpenFlowTests {
         var bytes: [UInt8] = []
         Command.open(command).encode(into: &bytes)
         #expect(try Command(decoding: bytes) == .open(command))
-        let body = #"{"flow":"payment","variables":{"amount":"5 EUR"}}"#
-        #expect(
-            try [.four, .five].map { try open(body, level: $0).open.variables[0].spoken } == [
-                nil, "5 euros",
-            ]
-        )
-        let early = #expect(throws: Problem.self) { try strict(level: .four) }
-        #expect(early?.status == 409)
     }
 
     @Test(
@@ -136,41 +123,24 @@ struct OpenFlowTests {
         #expect(Set(endings.joined()) == Set("12345678"))
     }
 
-    @Test("from level 6 on it begins with neither", arguments: [FeatureLevel.five: 10, .six: 8])
-    func firstKeys(level: FeatureLevel, count: Int) throws {
+    @Test("it begins with neither")
+    func firstKeys() throws {
         let firsts = try (1...UInt64(100)).map {
-            try responses(strict(level: level, salt: $0))[0].firstMatch(of: /"digits":"(\d)/)?.1
+            try responses(strict(salt: $0))[0].firstMatch(of: /"digits":"(\d)/)?.1
         }
-        #expect(
-            Set(firsts).count == count && (count == 10 || Set(firsts).isDisjoint(with: ["0", "9"]))
-        )
+        #expect(Set(firsts).count == 8 && Set(firsts).isDisjoint(with: ["0", "9"]))
     }
 
-    @Test("a cluster that is still at level 5 keeps its instructions apart")
-    func instructionsAtLevelFive() throws {
-        #expect(try open(#"{"flow":"split"}"#, level: .five).flow.speech(.entry).text == "Press 1.")
-    }
-
-    @Test(
-        "below level 5, the instructions are part of the request",
-        arguments: [FeatureLevel.two, .three, .four]
-    )
-    func instructionsBeforeUpgrade(level: FeatureLevel) throws {
-        let flow = try open(#"{"flow":"plain"}"#, level: level).flow
-        let split = try open(#"{"flow":"split"}"#, level: level).flow
-        #expect([Prompt.first, .retry].allSatisfy { split.speech($0).text == "Pay? Press 1." })
-        #expect(!flow.hasEntryPrompt && flow.speech(.retry) == flow.speech(.first))
-        #expect(
-            flow.words(.first, variables: [])
-                == "Press 1 to approve your request, or 9 to report fraud."
-        )
+    @Test("the instructions stay apart from the request")
+    func instructions() throws {
+        #expect(try open(#"{"flow":"split"}"#).flow.speech(.entry).text == "Press 1.")
     }
 
     /// The responses to opens of one attempt in one state machine.
     private func responses(_ openings: BodyReader.Opening...) -> [String] {
         var machine = StateMachine()
         let time = LogTime(milliseconds: Fixture.origin.receivedAt.milliseconds)
-        machine.activate(.two, at: EntryIndex(1), time: time)
+        machine.activate(.newest, at: EntryIndex(1), time: time)
         var responses: [String] = []
         for opening in openings {
             let index = machine.appliedIndex.number
@@ -199,7 +169,7 @@ struct OpenFlowTests {
     @Test("variables are sorted, so that their order does not make another open")
     func variables() throws {
         let body = #"{"flow": "payment", "variables": {"to": "<é>", "amount": "5"}}"#
-        let opening = try open(body, level: .newest)
+        let opening = try open(body)
         #expect(
             opening.open.variables == [
                 Variable(name: "amount", value: "5"), Variable(name: "to", value: "<é>"),
@@ -229,12 +199,10 @@ struct OpenFlowTests {
         #expect(opening.open.challenge != nil && !responses(opening)[0].contains("digits"))
     }
 
-    @Test("the response has the attempt's URL token from level 2 on")
+    @Test("the response has the attempt's URL token ")
     func urlToken() throws {
         let token = Fixture.keys.urlToken(of: attempt)
         #expect(responses(try open("{}"))[0].contains(#""url_token":"\#(token)""#))
-        let older = responses(try open("{}", level: .one))[0]
-        #expect(older.contains("expires_at") && !older.contains("url_token"))
     }
 
     @Test(
@@ -261,33 +229,18 @@ struct OpenFlowTests {
         ]
     )
     func refused(body: String, field: String) throws {
-        let problem = try #require(throws: Problem.self) { try open(body, level: .newest) }
+        let problem = try #require(throws: Problem.self) { try open(body) }
         #expect(problem.status == 400 && problem.field == field)
     }
 
-    @Test("a speak flow takes a supplied code from level 3, and only of digits")
+    @Test("a speak flow takes a supplied code , and only of digits")
     func suppliedCode() throws {
         let body = #"{"flow": "otp", "challenge": {"digits": "12"}}"#
-        #expect(throws: Problem.upgradeNotFinished(.three, field: "challenge.digits")) {
-            try open(body)
-        }
-        #expect(throws: Never.self) { try open(body, level: .three) }
+        #expect(throws: Never.self) { try open(body) }
         let problem = try #require(throws: Problem.self) {
-            try open(#"{"flow": "otp", "challenge": {"digits": "1*"}}"#, level: .three)
+            try open(#"{"flow": "otp", "challenge": {"digits": "1*"}}"#)
         }
         #expect(problem.status == 400 && problem.field == "challenge.digits")
     }
 
-    @Test(
-        "level 1 refuses what it cannot record",
-        arguments: [
-            (#"{"language": "de"}"#, "language"), (#"{"variables": {"a": "1"}}"#, "variables"),
-            (#"{"challenge": {"generate": true}}"#, "challenge.generate"),
-            (#"{"flow": "otp"}"#, "flow"), (#"{"flow": "payment"}"#, "flow"),
-        ]
-    )
-    func levelOne(body: String, field: String) throws {
-        let problem = try #require(throws: Problem.self) { try open(body, level: .one) }
-        #expect(problem.kind.name == "upgrade-not-finished" && problem.field == field)
-    }
 }

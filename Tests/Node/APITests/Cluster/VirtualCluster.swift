@@ -98,6 +98,13 @@ final class VirtualCluster: TestCluster {
         set { started.level = newValue }
     }
 
+    /// Founds the cluster at a level that is not served.
+    func startBelowFloor(at level: FeatureLevel = .belowFloor) throws {
+        supportedLevel = level
+        for node in numbers { try start(node) }
+        try awaitUnfinishedUpgrade()
+    }
+
     var clock: TestClock {
         TestClock(
             elapsed: { .nanoseconds(self.replicas.now.nanoseconds) },
@@ -188,6 +195,10 @@ final class VirtualCluster: TestCluster {
     private func file(_ path: String) -> ConfigurationFile {
         ConfigurationFile(path: path, bytes: Array((files[path] ?? "").utf8))
     }
+}
+
+extension FeatureLevel {
+    static let belowFloor = FeatureLevel(floor.number - 1)
 }
 
 func withCluster(

@@ -1,0 +1,21 @@
+package import Configuration
+import Journal
+import Reactor
+import Verification
+
+extension NodeConfiguration {
+    /// Set if the node's data is of a feature level that this release does not serve.
+    ///
+    /// A directory that is missing or unreadable gives none: the check may run on another host, or as another user.
+    package var floorWarning: String? {
+        guard var disk = try? FileDisk(directory: dataDirectory),
+            let identity = try? IdentityFile.load(from: &disk).file?.identity,
+            identity.isFormed, identity.level < FeatureLevel.floor.number
+        else { return nil }
+        return """
+            \(dataDirectory) is at feature level \(identity.level), and this release serves level \
+            \(FeatureLevel.floor) or later, so it has no rolling upgrade: stop all nodes, start this \
+            release on each, and run verdict upgrade finish
+            """
+    }
+}
