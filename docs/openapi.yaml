@@ -654,7 +654,7 @@ paths:
       summary: Read or follow fraud reports and locks
       description: >-
         after excludes since, and before needs order=desc, which excludes after, since, wait and streams.
-        Other parameters get 400. Alerts have their own sequence and the feed's origin, and need feature level 3.
+        Other parameters get 400. Alerts have their own sequence and the feed's origin.
       security: [{ bearer: [read] }]
       parameters:
         - { name: after, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
@@ -1270,6 +1270,7 @@ paths:
     get:
       operationId: readyz
       summary: Whether the node can commit and has caught up
+      description: Below feature level 9, this route, /routez, opens and JSON callbacks get 503.
       security: []
       responses:
         "200":
@@ -1610,7 +1611,7 @@ components:
     DialConflict:
       description: >-
         The problem dial-conflict (the attempt is decided, was opened without dial or takes no further entry from
-        a call, or a dial is pending or has a live call) or upgrade-not-finished.
+        a call, or a dial is pending or has a live call).
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -1671,8 +1672,7 @@ components:
     OpenedDifferently:
       description: >-
         The problem opened-differently (differs names the fields, or only client if another client opened
-        the attempt), call-in-use (an open attempt of another client and flow has named the call) or
-        upgrade-not-finished (field names the member that needs a newer feature level).
+        the attempt) or call-in-use (an open attempt of another client and flow has named the call).
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -1720,7 +1720,7 @@ components:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
     WebhooksNeedUpgrade:
-      description: The problem upgrade-not-finished; webhooks need feature level 2, and those for alerts level 3.
+      description: The problem upgrade-not-finished; the cluster's data is older than the webhook's stream.
       content:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
@@ -1958,7 +1958,7 @@ components:
         dial_to: { $ref: "#/components/schemas/MaskedNumber" }
         dial_extension: { type: string, description: One asterisk for each character of the extension. }
         dials: { type: array, items: { $ref: "#/components/schemas/Dial" }, description: With dial; always one pending dial. }
-        url_token: { type: string, description: The parameter t of a platform's first URL; absent at feature level 1. }
+        url_token: { type: string, description: The parameter t of a platform's first URL. }
         warnings: { type: array, items: { type: string }, description: "Doubts about amounts, a missing flow, a target with a proof or an ignored query; absent if none." }
     Erased:
       type: object
@@ -2400,7 +2400,7 @@ components:
             seconds_left: {type: integer, description: At the rate so far; absent until a chunk has arrived.}
         findings:
           type: array
-          description: What is wrong, worst first, with the findings of every node that this one hears. Absent before 0.8.0.
+          description: What is wrong, worst first, with the findings of every node that this one hears.
           items:
             type: object
             required: [code, severity, text, remedy]
@@ -2411,9 +2411,9 @@ components:
               remedy: { type: string }
               node: { type: integer, description: The node that it is about. }
               command: { type: string, description: A command that helps with the remedy. }
-              since: { $ref: "#/components/schemas/Time", description: When this node first saw it. Absent before 0.9.0. }
+              since: { $ref: "#/components/schemas/Time", description: When this node first saw it. }
               attempt: { type: string, description: The attempt that it names. }
-        scopes: { type: array, items: { type: string }, description: Those of the request's token. Absent before 0.9.0. }
+        scopes: { type: array, items: { type: string }, description: Those of the request's token. }
         refused_reload:
           type: string
           description: Why this node refused its last reload; absent once one succeeds.
@@ -2504,7 +2504,7 @@ components:
                 type: boolean
                 description: >-
                   Whether it leads, or is known to be at most about 3 seconds behind its leader. Absent if it is
-                  unreachable, or its release does not report this.
+                  unreachable.
               commit_index: { type: [integer, "null"] }
               applied_index: { type: [integer, "null"] }
               reachable: { type: boolean }
@@ -2698,8 +2698,8 @@ components:
         retries: { type: integer }
         dead_letters: { type: integer }
         dead_letter_sequences: { type: array, items: { type: integer } }
-        retry_sequences: { type: array, items: { type: integer }, description: Absent before 0.8.0. }
-        states: { type: array, items: { type: string }, description: The states of the outcomes that it gets; absent before 0.8.0. }
+        retry_sequences: { type: array, items: { type: integer } }
+        states: { type: array, items: { type: string }, description: The states of the outcomes that it gets. }
         flows: { type: array, items: { type: string }, description: Absent unless it is limited to these flows. }
         skipped: { type: integer, description: Items that were forgotten before their delivery. }
         last_error: { type: [string, "null"], description: It names the sending node and its proxy. }
