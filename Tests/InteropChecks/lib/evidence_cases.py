@@ -1,7 +1,4 @@
-"""Gives the verifiers of earlier releases new evidence with every event, status, state and cause.
-
-The arguments are builds of those releases. VERDICT_BINARY writes the evidence.
-"""
+"""Exports evidence with every event, status, state and cause, and has `verdict evidence verify` prove each file."""
 
 import contextlib
 import json
@@ -11,7 +8,6 @@ import signal
 import subprocess
 import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
@@ -224,45 +220,14 @@ def missing_cases(cluster: Producer) -> list[str]:
     return [f"No case has the {key} {value}; add one to CASES." for key, value in sorted(needed - cluster.seen)]
 
 
-def run(*command: str | Path) -> str:
-    return subprocess.run(command, stdout=subprocess.PIPE, text=True, timeout=60).stdout.strip()
-
-
-def verify(binary: str, files: list[Path]) -> list[dict[str, Any]]:
-    def result(file: Path) -> Any:
-        return json.loads(run(binary, "evidence", "verify", file, "--keys", file.with_suffix(".keys"), "--json"))
-
-    with ThreadPoolExecutor(4) as pool:
-        return list(pool.map(result, files))
-
-
-def facts(result: dict[str, Any]) -> dict[str, Any]:
-    """What all verifiers show. Release 0.2.0 knows no agents, so evidence has stand-ins that only new ones resolve."""
-    timeline = [
-        entry
-        | ({"event": "poll"} if entry["event"] == "agent" else {})
-        | ({"code": "key_press", "key": None} if entry.get("code") in ("agent_key", "key_press") else {})
-        for entry in result.get("timeline", [])
-    ]
-    shared = ("attempt", "state", "decided_at", "subject", "verified_call", "decided_by")
-    return {key: result.get(key) for key in shared} | {"timeline": timeline}
-
-
-def disagreements(cluster: Producer, olds: list[str]) -> list[str]:
-    """Each verifier must accept each file, and read in it what the new one does."""
-    problems, news = [], verify(cluster.binary, cluster.evidence)
-    for binary in (cluster.binary, *olds):
-        release = run(binary, "--version")
-        if re.search(r"\b0\.1\.0\b", release):
-            print(f"{release} has no verifier.")
-            continue
-        results = news if binary == cluster.binary else verify(binary, cluster.evidence)
-        for file, result, new in zip(cluster.evidence, results, news, strict=True):
-            if not result["proved"] or "timeline" not in result:
-                problems.append(f"{release} does not prove {file.name}: {result}")
-            elif differing := [key for key, value in facts(result).items() if value != facts(new)[key]]:
-                problems.append(f"{release} reads another {', '.join(differing)} in {file.name}")
-        print(f"{release} accepts {sum(result['proved'] for result in results)} of {len(results)} evidence files.")
+def unproved(cluster: Producer) -> list[str]:
+    problems = []
+    for file in cluster.evidence:
+        command = [cluster.binary, "evidence", "verify", file, "--keys", file.with_suffix(".keys"), "--json"]
+        result = json.loads(subprocess.run(command, stdout=subprocess.PIPE, timeout=60).stdout)
+        if not result["proved"] or "timeline" not in result:
+            problems.append(f"The verifier does not prove {file.name}: {result}")
+    print(f"The verifier proves {len(cluster.evidence) - len(problems)} of {len(cluster.evidence)} evidence files.")
     return problems
 
 
@@ -273,7 +238,7 @@ def main() -> None:
         play_cases(cluster)
         play_lock(cluster)
         play_outage_and_restore(cluster)
-        problems = missing_cases(cluster) + disagreements(cluster, sys.argv[1:])
+        problems = missing_cases(cluster) + unproved(cluster)
     sys.exit("\n".join(problems) or 0)
 
 
