@@ -120,7 +120,7 @@ package struct ClusterFile: Codable, Sendable {
         let source: ConfigurationFile
         var file: ClusterFile
         do throws(ConfigurationError) {
-            source = try ConfigurationFile(reading: path)
+            source = try ConfigurationFile(readingText: path)
             file = try ClusterFileDecoder.decode(source)
         } catch {
             throw CommandFailure(.usage, "\(error)")

@@ -5,8 +5,6 @@ import HTTP
 /// Reads a cluster file as JSON5, and names the line of a fault.
 enum ClusterFileDecoder {
     static func decode(_ source: ConfigurationFile) throws(ConfigurationError) -> ClusterFile {
-        // Plain JSON is not held to the JSON5 parser's limits on names and strings.
-        if let file: ClusterFile = JSON.decode(source.bytes) { return file }
         func failure(_ problem: String, line: Int) -> ConfigurationError {
             ConfigurationError([
                 .init(file: source.path, line: line, problem: "is not a cluster file: \(problem)")

@@ -50,7 +50,7 @@ enum CheckConfigCommand {
         let secrets: Secrets
         let tls: NodeTLS
         do throws(ConfigurationError) {
-            let file = try ConfigurationFile(reading: arguments.operands[0])
+            let file = try ConfigurationFile(readingText: arguments.operands[0])
             if AGISettings.describes(file) {
                 _ = try AGISettings.load(file.path)
                 Terminal.print("\(file.path): good")

@@ -6,7 +6,7 @@ extension NodeConfiguration {
     /// The secrets are read apart, by `Secrets.load`.
     /// - Throws: all findings, each with file, line and field.
     package static func load(_ path: String) throws(ConfigurationError) -> NodeConfiguration {
-        try NodeConfiguration(reading: ConfigurationFile(reading: path))
+        try NodeConfiguration(reading: ConfigurationFile(readingText: path))
     }
 }
 
@@ -15,7 +15,7 @@ extension Secrets {
     ///
     /// - Throws: all findings, each with file, line and field; none quotes a secret.
     package static func load(_ path: String) throws(ConfigurationError) -> Secrets {
-        try Secrets(reading: ConfigurationFile(reading: path, isSecret: true))
+        try Secrets(reading: ConfigurationFile(readingText: path, isSecret: true))
     }
 
     /// Reads a node's secrets file, which must have a secret for each of its webhooks, checkers and carriers.
@@ -28,6 +28,6 @@ extension Secrets {
 
 extension AGISettings {
     package static func load(_ path: String) throws(ConfigurationError) -> AGISettings {
-        try AGISettings(reading: ConfigurationFile(reading: path, isSecret: true))
+        try AGISettings(reading: ConfigurationFile(readingText: path, isSecret: true))
     }
 }

@@ -82,6 +82,19 @@ extension ClusterTests {
                 expect(try cluster.verify(new, keys: keys, "--quorum", "3"), 1, "too few")
                 let cut = try cluster.verify(String(old.dropLast()), keys: keys, "--json")
                 expect(cut, 1, #""part":"format""#)
+                expect(try cluster.verify(new, keys: "\u{feff}" + keys), 0, "ended as verified")
+                expect(
+                    try cluster.verify(new.replacing("\n", with: "\r\n"), keys: keys),
+                    1,
+                    "binary file"
+                )
+                let wide = cluster.directory + "/wide"
+                try keys.write(toFile: wide, atomically: false, encoding: .utf16)
+                expect(
+                    try cluster.command(["evidence", "verify", wide, "--keys", wide]),
+                    2,
+                    "save it as UTF-8"
+                )
                 let endless = ["/dev/zero", "--keys", cluster.directory + "/keys"]
                 expect(try cluster.command(["evidence", "verify"] + endless), 1, "more than")
                 let encoded = try #require(old.firstMatch(of: /extra (\S+)/)).1

@@ -8,8 +8,10 @@ struct ConversionRuleTests {
     private static let exceptions: Set<String> = [
         // The log's text, and the responses made from it, must keep their bytes for ever.
         "ByteReader.swift", "PromptTemplate.swift", "Speech+Platforms.swift",
-        // These only pass the text's bytes on to a conversion.
-        "Terminal.swift", "TextEncoding.swift",
+        // It only passes the text's bytes on to a conversion.
+        "Terminal.swift",
+        // The operator's own files, of limited size, which Foundation decodes for their parsers.
+        "ConfigurationFile+Reading.swift", "TrustedKeys+Reading.swift",
         // Commands decode what Verdict wrote, and the user's own cluster file. No node does.
         "JSON.swift", "ClusterFileDecoder.swift", "AuditState.swift",
     ]

@@ -226,6 +226,20 @@ struct ConfigurationSecretsTests {
         }
     }
 
+    @Test("a byte order mark names a file's encoding, which is UTF-8 without one")
+    func encodings() throws {
+        let text = "// Clés\n" + SecretsFixture.lines.joined(separator: "\n")
+        for encoding in [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian] {
+            let file = try TemporaryFile("\u{feff}" + text, encoding: encoding)
+            #expect(try Secrets.load(file.path).digestKey.bytes == Array(0..<32))
+        }
+        let file = try TemporaryFile(text, encoding: .isoLatin1)
+        let findings = ConfigurationFixture.findings { () throws(ConfigurationError) in
+            _ = try Secrets.load(file.path)
+        }
+        #expect(findings == "\(file.path): cannot be read as text; save it as UTF-8")
+    }
+
     @Test("a file that is not there, or is no file, is named")
     func unreadable() {
         for (path, problem) in [
@@ -244,10 +258,10 @@ struct ConfigurationSecretsTests {
 private final class TemporaryFile {
     let path: String
 
-    init(_ text: String) throws {
+    init(_ text: String, encoding: String.Encoding = .utf8) throws {
         let manager = FileManager.default
         path = manager.temporaryDirectory.path + "/verdict-test-\(UUID().uuidString)"
-        try Data(text.utf8).write(to: URL(filePath: path))
+        try #require(text.data(using: encoding)).write(to: URL(filePath: path))
         try setMode(0o600)
     }
     deinit { try? FileManager.default.removeItem(atPath: path) }

@@ -36,7 +36,7 @@ package struct JSONParser {
     package static func parse(_ bytes: [UInt8], as dialect: Dialect) throws(JSONSyntaxError)
         -> JSONNode.Entry
     {
-        var parser = JSONParser(scanner: try JSONScanner(bytes, dialect))
+        var parser = JSONParser(scanner: JSONScanner(bytes, dialect))
         try parser.scanner.skipBlank()
         let line = parser.scanner.line
         let value = try parser.value(depth: 0)
@@ -51,10 +51,7 @@ package struct JSONParser {
     package static func range(of names: [String], in bytes: [UInt8]) throws(JSONSyntaxError)
         -> Range<Int>?
     {
-        guard TextEncoding.utf8(bytes) == bytes else {
-            throw JSONSyntaxError(line: 1, problem: "must be UTF-8 without a byte order mark")
-        }
-        var parser = JSONParser(scanner: try JSONScanner(bytes, .json5))
+        var parser = JSONParser(scanner: JSONScanner(bytes, .json5))
         try parser.scanner.skipBlank()
         for name in names {
             guard parser.scanner.take("{") else { return nil }

@@ -12,12 +12,11 @@ struct JSONScanner {
     /// The line of the current byte, counted from 1.
     private(set) var line = 1
 
-    init(_ bytes: [UInt8], _ dialect: JSONParser.Dialect) throws(JSONSyntaxError) {
-        guard let text = TextEncoding.utf8(bytes) else {
-            throw JSONSyntaxError(line: 1, problem: "is not UTF-8, nor valid UTF-16 or UTF-32")
-        }
-        self.text = text
+    init(_ bytes: [UInt8], _ dialect: JSONParser.Dialect) {
+        text = bytes
         self.dialect = dialect
+        // .NET clients begin a body with a byte order mark, which RFC 8259 lets a parser ignore.
+        if scalar == "\u{feff}" { advance(over: "\u{feff}") }
     }
 
     var current: UInt8? { position < text.count ? text[position] : nil }

@@ -67,9 +67,7 @@ final class Auditor {
             throw arguments.failure("--state is missing")
         }
         quorum = try arguments.integer("--quorum", 1...64)
-        givenKeys = try arguments.value("--keys").map { path throws(CommandFailure) in
-            try contents(of: path, limit: TrustedKeys.maxBytes)
-        }
+        givenKeys = try arguments.value("--keys").map(TrustedKeys.text(at:))
         client = try ClusterClient(arguments)
         state = try AuditState(path: path)
     }

@@ -53,7 +53,7 @@ package enum EvidenceCommands {
         ]
     ) { arguments throws(CommandFailure) in
         try requireEd25519()
-        let keyBytes = try contents(of: arguments.required("--keys"), limit: TrustedKeys.maxBytes)
+        let keyBytes = try TrustedKeys.text(at: arguments.required("--keys"))
         let quorum = try arguments.integer("--quorum", 1...64)
         let bytes = try contents(of: arguments.operands[0], limit: EvidenceFile.maxBytes)
         let report: EvidenceReport

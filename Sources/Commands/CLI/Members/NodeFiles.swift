@@ -14,7 +14,7 @@ package struct SettingsText {
 
     package init(_ path: String, isSecret: Bool = false) throws(CommandFailure) {
         self.isSecret = isSecret
-        do { source = try ConfigurationFile(reading: path, isSecret: isSecret) } catch {
+        do { source = try ConfigurationFile(readingText: path, isSecret: isSecret) } catch {
             throw CommandFailure(.usage, "\(error)")
         }
     }
@@ -89,7 +89,7 @@ struct NodeFiles {
 
     /// The value of `peers`.
     static func seeds(_ members: [MemberList.Member], replacing old: String) -> String {
-        // Older releases refuse `false`, so only a file that has it keeps it.
+        // A file that spells out the default keeps it.
         let none = old.contains("public: false") ? ", public: false" : ""
         let lines = members.map {
             "    { node: \($0.node), region: \($0.region.debugDescription), "

@@ -33,9 +33,7 @@ package struct EvidenceFile: Hashable, Sendable {
         guard lines[0].elementsEqual(EvidenceFile.firstLine.utf8) else {
             throw EvidenceError(
                 .format,
-                bytes.contains(0x0d) || bytes.contains(0) || bytes.first == 0xef
-                    ? "the file's encoding or line ends were changed; copy it as a binary file"
-                    : "the first line is not \(EvidenceFile.firstLine)"
+                "the first line is not \(EvidenceFile.firstLine); if the file was saved as text, copy it again as a binary file"
             )
         }
         guard let blank = lines.firstIndex(where: \.isEmpty), blank >= 3, blank + 1 < lines.count

@@ -20,8 +20,7 @@ package struct TrustedKeys: Sendable {
             throw EvidenceError(.keys, "the file has more than \(TrustedKeys.maxBytes) bytes")
         }
         var keys: [VerifierKey] = []
-        let text = bytes.dropFirst(bytes.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0)
-        for (number, line) in text.lines.enumerated() {
+        for (number, line) in bytes[...].lines.enumerated() {
             var line = line.drop { $0 <= 0x20 }
             while let last = line.last, last <= 0x20 { line.removeLast() }
             guard !line.isEmpty, line.first != UInt8(ascii: "#") else { continue }

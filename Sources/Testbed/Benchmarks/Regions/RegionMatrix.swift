@@ -109,7 +109,7 @@ package struct RegionMatrix: Hashable, Sendable {
         if let matrix = known.first(where: { $0.name == name }) { return matrix }
         let bytes: [UInt8]
         do throws(ConfigurationError) {
-            bytes = try ConfigurationFile(reading: name).bytes
+            bytes = try ConfigurationFile(readingText: name).bytes
         } catch {
             let names = known.map(\.name).joined(separator: ", ")
             throw CommandFailure(.usage, "--matrix: neither one of \(names) nor a file:\n\(error)")

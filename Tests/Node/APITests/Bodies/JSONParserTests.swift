@@ -68,15 +68,11 @@ struct JSONParserTests {
         #expect(read(text.utf8, .json5) == nil)
     }
 
-    @Test("UTF-8, UTF-16 and UTF-32 are read with or without a mark", arguments: ["", "\u{feff}"])
+    @Test("UTF-8 is read with or without a byte order mark", arguments: ["", "\u{feff}"])
     func encodings(mark: String) throws {
-        let encodings: [String.Encoding] = [
-            .utf8, .utf16LittleEndian, .utf16BigEndian, .utf32LittleEndian, .utf32BigEndian,
-        ]
-        for encoding in encodings {
-            let bytes = try #require((mark + #"{"a":"é😀"}"#).data(using: encoding))
-            #expect(read(bytes, .json) == "{a:é😀}", "\(Array(bytes))")
-        }
+        let text = mark + #"{"a":"é😀"}"#
+        #expect(read(Array(text.utf8), .json) == "{a:é😀}")
+        #expect(read(try #require(text.data(using: .utf16LittleEndian)), .json) == nil)
     }
 
     @Test("after any change of a byte, a body is read as JSONDecoder read it")
