@@ -31,6 +31,8 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     /// That of every log before its first activation.
     package static let initial = one
 
+    package var isServed: Bool { self >= .floor }
+
     package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
     package var description: String { "\(number)" }
 }

@@ -222,7 +222,7 @@ package enum Diagnosis {
             return Finding(
                 .upgradeUnfinished,
                 .critical,
-                "the cluster is at feature level \(cluster.level), which this release does not serve, so nobody is verified: opens and callbacks get 503",
+                "the cluster is at feature level \(cluster.level), which this release does not serve, so nobody is verified: no node takes an open or a callback",
                 remedy: "run this release on every node, take a backup, and finish the upgrade",
                 command: "verdict upgrade finish"
             )

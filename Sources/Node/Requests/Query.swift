@@ -15,11 +15,12 @@ package enum Query: Sendable {
     /// Fills an empty summary.
     case summary(Summary)
 
-    /// Whether the state's feature level has what it reads; the indexes are as old as the feed.
+    /// Whether the state's feature level has what it reads: chains came with alerts, and the other indexes with the feed.
     func isAnswerable(in machine: borrowing StateMachine) -> Bool {
         switch self {
         case .feed(let range): machine.has(range.stream)
-        case .attempts(.chain, _, _, _), .attemptOfCall: machine.level >= .floor
+        case .attempts(.chain, _, _, _): machine.has(.alerts)
+        case .attemptOfCall: machine.level.isServed
         default: machine.has(.outcomes)
         }
     }

@@ -10,12 +10,12 @@ extension NodeConfiguration {
     package var floorWarning: String? {
         guard var disk = try? FileDisk(directory: dataDirectory),
             let identity = try? IdentityFile.load(from: &disk).file?.identity,
-            identity.isFormed, identity.level < FeatureLevel.floor.number
+            identity.isFormed, !FeatureLevel(identity.level).isServed
         else { return nil }
         return """
             \(dataDirectory) is at feature level \(identity.level), and this release serves level \
-            \(FeatureLevel.floor) or later, so it has no rolling upgrade: stop all nodes, start this \
-            release on each, and run verdict upgrade finish
+            \(FeatureLevel.floor) or later. Unless this node is new and still catching up, there is \
+            no rolling upgrade: stop all nodes, start this release on each, and run verdict upgrade finish
             """
     }
 }

@@ -58,7 +58,7 @@ package struct RunStatistics: Hashable, Sendable {
     package var tooOld = 0
     /// Answers to calls that a verified attempt does not let through.
     package var turnedAway: UInt64 = 0
-    /// Clusters that began at level 1 and were upgraded.
+    /// Clusters that began on the previous release and were upgraded.
     package var upgrades: UInt64 = 0
     package var memberChanges: UInt64 = 0
     /// Queries that were answered, opens refused for a locked subject, and requests sent to webhook endpoints.

@@ -40,7 +40,7 @@ package enum BackupReport {
             "log        \(backup.entries) entries through \(manifest.entry.index)",
             "open       \(RestoreText.openAttempts(at: point))",
         ]
-        if manifest.level < FeatureLevel.floor.number {
+        if !FeatureLevel(manifest.level).isServed {
             lines.append(
                 "level      \(manifest.level); the nodes verify nobody until you run verdict upgrade finish"
             )

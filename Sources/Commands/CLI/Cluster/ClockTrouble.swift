@@ -11,7 +11,7 @@ struct ClockTrouble: Encodable, Sendable {
     init?(_ view: ClusterView) {
         log_time_lead_ms = view.log_time_lead_ms ?? 0
         retention_delay_seconds = view.retention_delay_seconds ?? 0
-        needs_upgrade = view.level ?? 1 < FeatureLevel.floor.number
+        needs_upgrade = !FeatureLevel(UInt8(clamping: view.level ?? 1)).isServed
         guard log_time_lead_ms > 0 || retention_delay_seconds >= Diagnosis.notableDelaySeconds
         else { return nil }
     }

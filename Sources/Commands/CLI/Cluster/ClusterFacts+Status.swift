@@ -14,10 +14,11 @@ extension ClusterFacts {
     ) {
         self.init()
         level = rows.compactMap(\.level).max() ?? 1
-        isBelowFloor = level < FeatureLevel.floor.number
         awaitsUpgradeFinish = answers.flatMap { $0.view.findings ?? [] }.contains {
             $0.code == FindingCode.upgradeUnfinished.rawValue && $0.severity == .critical
         }
+        // Only the nodes can tell, since an older release has a lower floor.
+        isBelowFloor = awaitsUpgradeFinish
         changing = details.changing
         silentListedNodes = rows.filter { !$0.answers }.map(\.node)
         localSetup = details.remedies?.localSetup

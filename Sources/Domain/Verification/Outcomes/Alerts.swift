@@ -2,7 +2,6 @@
 package enum FeedStream: String, Hashable, Sendable, CaseIterable {
     case outcomes, alerts
 
-    /// The lowest level that has it.
 }
 
 /// An event other than an outcome that other systems have to act on.

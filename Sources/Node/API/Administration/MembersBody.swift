@@ -62,7 +62,12 @@ extension Problem {
         self =
             switch refusal {
             case .notLeader(let known): .notLeader(leader: known?.number)
-            case .needsUpgrade: .upgradeNotFinished(.floor)
+            case .needsUpgrade:
+                Problem(
+                    .upgradeNotFinished,
+                    "the members of a cluster at feature level 1 cannot change; run verdict upgrade finish first, "
+                        + "or verdict recover if a member is lost for good"
+                )
             case .notAMember: Problem(.unknownMember, "\(node) is not a member")
             case .changePending:
                 Problem(

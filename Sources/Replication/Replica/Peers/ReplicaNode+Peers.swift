@@ -116,7 +116,7 @@ extension ReplicaNode {
             let announced = Release(announcedIn: report)?.level ?? .initial
             if announced < configuration.release.level { activation.leaveToOperator() }
             raft.founding.writesRestoreEntry = peers.all.allSatisfy {
-                $0.release?.level ?? .floor >= .floor
+                $0.release?.level.isServed != false
             }
         case .activationWanted(let level):
             if level == configuration.release.level, raft.role == .leader {

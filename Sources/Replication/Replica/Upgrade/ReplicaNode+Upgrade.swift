@@ -27,7 +27,7 @@ extension ReplicaNode {
     package var isFullyUpgraded: Bool { machine.level >= configuration.release.level }
 
     /// Until it has applied the floor, a node takes no open or callback, and sends nothing to another service.
-    package var isBelowFloor: Bool { machine.level < .floor }
+    package var isBelowFloor: Bool { !machine.level.isServed }
 
     /// The whole cluster is below the floor, so catching up does not help this node.
     package var awaitsUpgradeFinish: Bool {

@@ -27,7 +27,7 @@ struct DomainOracle {
         /// How often each key was delivered to any node.
         var deliveries: [(key: CallbackKey, count: Int)] = []
         var identities: [(key: CallbackKey, identity: Int)] = []
-        /// The call that was sent to the verified target .
+        /// The call that was sent to the verified target.
         var passedCall: String?
     }
     struct Acknowledged {

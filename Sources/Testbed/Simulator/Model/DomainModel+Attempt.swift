@@ -199,7 +199,7 @@ extension DomainModel.Attempt {
         return Decision(disposition: disposition, answer: answer)
     }
 
-    /// What a callback gets that an open attempt  only records: another call's, or a key without a call.
+    /// What a callback gets that an open attempt only records: another call's, or a key without a call.
     private mutating func answerToOutsider(_ callback: Callback, _ index: UInt64) -> Answer? {
         guard needsPrompt || !dials.isEmpty, callback.event != .outcome, callback.event != .cancel
         else { return nil }

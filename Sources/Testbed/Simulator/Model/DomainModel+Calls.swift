@@ -2,7 +2,7 @@ internal import Verification
 
 /// The rules as `docs/internals/state-machine.md` has them: which call gets through, and which digits are a guess.
 extension DomainModel.Attempt {
-    /// The answer of the decided attempt .
+    /// The answer of the decided attempt.
     func terminalAnswer(
         to call: String?,
         isFallback: Bool = false,

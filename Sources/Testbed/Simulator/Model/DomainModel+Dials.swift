@@ -93,7 +93,7 @@ extension DomainModel.Attempt {
         calls.first { $0.id != nil && $0.id == servedCall }
     }
 
-    /// The dial whose call  is served.
+    /// The dial whose call is served.
     private var servedDial: Int? {
         servedCall == nil ? newestPossibleDial : dials.lastIndex { $0.call == servedCall }
     }

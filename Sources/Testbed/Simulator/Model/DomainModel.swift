@@ -125,7 +125,7 @@ struct DomainModel {
     /// What the feed and the alerts have to be.
     var decisions: [Decided] = []
     var alerts: [Decided] = []
-    /// The newest open  that named each call; looked up only.
+    /// The newest open that named each call; looked up only.
     private var callOwners: [String: AttemptID] = [:]
     /// Every version of each subject, oldest first; looked up only.
     var subjects: [String: [Subject]] = [:]

@@ -23,7 +23,7 @@ extension World {
     private func mayDial(_ host: Host, _ process: Process) -> Bool {
         // A diverged replica may have lost a claim, and nobody could tell before it is quarantined.
         !plan.dials.attempts.isEmpty && !host.isCorrupt && process.replica.isServing
-            && !isTieBreaker(host)
+            && !process.replica.isBelowFloor && !isTieBreaker(host)
     }
 
     func areDialsDue(_ host: Host, _ process: Process) -> Bool {

@@ -65,7 +65,7 @@ final class RegionServices {
 
     /// The limits in `settings`, for a report.
     var limits: String {
-        let inFlight = maxInFlight.map { "\($0)" } ?? "at its default "
+        let inFlight = maxInFlight.map { "\($0)" } ?? "at its default"
         return
             "max_calls_per_hour \(carriers.maxCallsPerHour), calls_per_second \(ChaosCarriers.callsPerSecond) at each of \(carriers.prefixes.count) carriers, "
             + "max_in_flight of webhook and checker \(inFlight)"
