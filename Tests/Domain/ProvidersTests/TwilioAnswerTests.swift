@@ -62,7 +62,7 @@ import Verification
         )
         #expect(
             try document(.gather(digits: 4, triesLeft: 1, step: 12), poll: 2)
-                == #"<Response><Gather input="dtmf" numDigits="4" action="../twilio/va_1?step=12" "#
+                == #"<Response><Gather input="dtmf" numDigits="4" action="../twilio/va_1?step=12&amp;silent=3" "#
                 + #"method="POST"><Say language="en-US">That was wrong. Try again.</Say></Gather>"#
                 + #"<Redirect method="POST">../twilio/va_1?poll=3</Redirect></Response>"#
         )
@@ -71,12 +71,12 @@ import Verification
     @Test("after three silent polls the call is hung up")
     func silence() throws {
         let gather = NextStep.gather(digits: 6, triesLeft: 3, step: 1)
-        for poll: UInt32 in 0..<3 {
+        for poll: UInt32 in 0...3 {
             #expect(try document(gather, poll: poll).contains("?poll=\(poll + 1)</Redirect>"))
         }
-        for poll: UInt32 in [3, 4, .max] {
+        for poll: UInt32 in [4, .max] {
             let text = try document(gather, poll: poll)
-            #expect(text.hasSuffix("</Gather><Hangup/></Response>"))
+            #expect(text.hasSuffix("<Hangup/></Response>") && !text.contains("<Gather"))
             #expect(!text.contains("<Redirect"))
         }
     }

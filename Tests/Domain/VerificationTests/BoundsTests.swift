@@ -42,8 +42,8 @@ struct BoundsTests {
         script.send(script.callback(.ringing, call: "CA1"))
         script.send(script.callback(.ringing, call: "CA2"))
         let view = script.view
-        for event in [EventKind.initiated, .ringing, .answered, .digits, .ended] {
-            let third = script.callback(event, call: "CA3", digits: Script.right)
+        for event in [EventKind.initiated, .ringing, .answered, .ended] {
+            let third = script.callback(event, call: "CA3")
             #expect(script.apply(.callback(third)) == .refused(.tooManyCalls(limit: 2)))
         }
         #expect(script.view == view)
@@ -56,7 +56,7 @@ struct BoundsTests {
         #expect(script.send(late)?.disposition == .late)
     }
 
-    @Test("callbacks: at the bound a new one is refused, in every state; a repeat is not")
+    @Test("callbacks: at the bound a new one that decides nothing is refused; a repeat is not")
     func callbacks() {
         for isDecided in [false, true] {
             var script = Script(limits: limits { $0.callbacksPerAttempt = 3 })
@@ -67,9 +67,7 @@ struct BoundsTests {
             if isDecided { script.outcome(.verified) } else { script.answered("again") }
             let view = script.view
             let refused = Applied.refused(.tooManyCallbacks(limit: 3))
-            let more = script.callback(.digits, sequence: 1, digits: Script.right)
-            #expect(script.apply(.callback(more)) == refused)
-            #expect(script.apply(.callback(script.callback(.cancel))) == refused)
+            #expect(script.apply(.callback(script.callback(.ringing, key: "more"))) == refused)
             var mismatch = script.again(first)
             mismatch.channel = "app"
             #expect(script.apply(.callback(mismatch)) == refused)
@@ -77,7 +75,9 @@ struct BoundsTests {
             let again = script.send(script.again(first))
             #expect(again?.disposition == .repeated)
             #expect(again?.answer == answer)
-            #expect(script.machine.counters.refusals(.tooManyCallbacks) == 3)
+            #expect(script.machine.counters.refusals(.tooManyCallbacks) == 2)
+            let cancel = script.cancel()
+            #expect(isDecided ? cancel == nil : script.state == .cancelled)
         }
     }
 
@@ -99,6 +99,8 @@ struct BoundsTests {
         #expect(script.apply(.open(opening)) == .refused(.tooManyBytes(limit: 300)))
         #expect(script.state == nil)
         script.open()
+        // The first report of a call is limited by the bound on calls.
+        script.send(script.callback(.initiated))
         let view = script.view
         var large = script.callback(.ringing)
         large.channel = String(repeating: "x", count: 300)

@@ -33,7 +33,7 @@ struct DeadlineTests {
         script.open(expiresIn: 10)
         script.advance(seconds: 10)
         let decision = script.digits(Script.right, step: 1)
-        #expect(decision?.disposition == .contradicted)
+        #expect(decision?.disposition == .late)
         #expect(decision?.answer.state == .expired)
         #expect(decision?.answer.index == script.entry)
         let lines = script.timeline

@@ -213,9 +213,11 @@ struct DispositionTests {
         let events: [(EventKind, [UInt8]?, ClaimedOutcome?, claim: AttemptState?)] = [
             (.initiated, nil, nil, nil), (.ringing, nil, nil, nil), (.answered, nil, nil, nil),
             (.ended, nil, nil, nil), (.digits, Script.wrong, nil, nil),
-            (.digits, Script.right, nil, .verified), (.outcome, nil, .verified, .verified),
+            (.outcome, nil, .verified, .verified),
             (.outcome, nil, .rejected, .rejected), (.outcome, nil, nil, nil),
             (.cancel, nil, nil, .cancelled),
+            // A late guess at a subject's code is not compared, since it would be free.
+            (.digits, Script.right, nil, nil),
         ]
         for decided in AttemptState.allCases where decided.isTerminal {
             for (event, digits, outcome, claim) in events {
@@ -229,7 +231,8 @@ struct DispositionTests {
                 let expected: Disposition =
                     claim == nil || claim == decided ? .late : .contradicted
                 #expect(decision?.disposition == expected, "\(event) after \(decided)")
-                #expect(decision?.answer == script.machine.pollAnswer(for: Script.id))
+                #expect(decision?.answer.state == decided)
+                #expect(decision?.answer.index == before?.outcome?.index)
                 #expect(script.state == decided)
                 #expect(script.view?.outcome == before?.outcome)
                 #expect(script.timeline.last?.stateBefore == decided)
@@ -274,7 +277,7 @@ struct DispositionTests {
         script.digits(Script.wrong, step: 1)
         let asked = script.send(script.callback(.answered, key: "b", sequence: 4))
         #expect(asked?.disposition == .stale)
-        #expect(asked?.answer == script.answer(.gather(digits: 6, triesLeft: 2, step: 2)))
+        #expect(asked?.answer == script.answer(.gather(digits: 6, triesLeft: 2, step: 2), .first))
         #expect(script.send(script.callback(.ringing))?.answer == script.answer(.none))
         script.ended()
         let late = script.answered("c")
@@ -322,10 +325,10 @@ struct DispositionTests {
         var script = Script()
         script.open()
         let gather = NextStep.gather(digits: 6, triesLeft: 3, step: 1)
-        #expect(script.answered("voice-url")?.answer == script.answer(gather))
+        #expect(script.answered("voice-url")?.answer == script.answer(gather, .first))
         let second = script.answered("status")
         #expect(second?.disposition == .accepted)
-        #expect(second?.answer == script.answer(gather))
+        #expect(second?.answer == script.answer(gather, .first))
     }
 }
 

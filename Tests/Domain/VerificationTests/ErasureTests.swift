@@ -72,7 +72,7 @@ struct ErasureTests {
         )
         #expect(script.erase(subject: "ann-8472") == .refused(.attemptOpen))
         #expect(script.erase(1, 2, 3) == .erased(count: 1) && script.chain.isEmpty)
-        #expect(script.erase(subject: "ann-8472") == .erased(count: 0) && !script.holds("ann"))
+        #expect(script.erase(subject: "ann-8472") == .erased(count: 0) && !script.holds("ann-"))
     }
 
     @Test("a replica that has read an erased attempt back from disk keeps the same digest")

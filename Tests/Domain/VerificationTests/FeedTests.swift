@@ -37,7 +37,7 @@ struct FeedTests {
 
     @Test("it starts at activation, and an attempt of level 1 has no commitment")
     func activation() {
-        var script = Script()
+        var script = Script(level: .one)
         script.open(Script.id(1))
         script.open(Script.id(2))
         script.guess(Script.right, number: 1)

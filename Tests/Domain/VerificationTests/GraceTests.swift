@@ -142,7 +142,7 @@ struct GraceTests {
         script.ended()
         #expect(script.state == .open)
         #expect(script.machine.nextDeadline == script.time)
-        #expect(script.digits(Script.right, step: 1)?.disposition == .contradicted)
+        #expect(script.outcome(.verified)?.disposition == .contradicted)
         #expect(script.state == .abandoned)
     }
 }

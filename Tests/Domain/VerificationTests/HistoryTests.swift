@@ -21,18 +21,17 @@ struct HistoryTests {
         let decidedIndex = script.entry
         script.advance(seconds: 240)
         let digits = script.digits(Script.right, step: 1)
-        #expect(digits?.disposition == .contradicted)
-        #expect(
-            script.view?.outcome
-                == Outcome(
-                    state: .rejected,
-                    index: decidedIndex,
-                    decidedAt: decidedAt,
-                    channel: "app",
-                    call: nil,
-                    region: "eu-west"
-                )
+        #expect(digits?.disposition == .late)
+        var outcome = Outcome(
+            state: .rejected,
+            index: decidedIndex,
+            decidedAt: decidedAt,
+            channel: "app",
+            call: nil,
+            region: "eu-west"
         )
+        outcome.cause = .reported
+        #expect(script.view?.outcome == outcome)
         #expect(digits?.answer.index == decidedIndex)
     }
 
@@ -86,7 +85,7 @@ struct HistoryTests {
                 .callback(.outcome),
             ]
         )
-        #expect(lines.map(\.index.number) == [3, 4, 5, 6, 7, 8])
+        #expect(lines.map(\.index.number) == [4, 5, 6, 7, 8, 9])
         #expect(
             lines.map(\.stateBefore) == [.open, .open, .open, .open, .open, .abandoned]
         )
@@ -165,8 +164,9 @@ struct HistoryTests {
         for number in (0..<50).reversed() { script.open(Script.attempt("va_\(number)")) }
         var pieces: [[UInt8]] = []
         script.machine.forEachCanonicalChunk { pieces.append($0) }
-        let names = pieces.dropFirst().map { piece in
-            String(decoding: piece[1..<1 + Int(piece[0])], as: UTF8.self)
+        // The head comes first, and the record of the subject last.
+        let names = pieces.dropFirst().dropLast().compactMap { piece in
+            String(decoding: piece, as: UTF8.self).firstMatch(of: /va_\d+/)?.output
         }
         #expect(names.count == 50)
         #expect(names == names.sorted())

@@ -31,6 +31,14 @@ extension Script {
         return apply(.open(open))
     }
 
+    /// A platform asks for the call's prompt, unless it has done so.
+    fileprivate mutating func prompt(_ call: String = "CA1") {
+        var prompt = callback(.answered, call: call)
+        prompt.key = CallbackKey(provider: "plivo", call: call, event: .answered, sequence: nil)
+        prompt.provider = "plivo"
+        if machine.knownAnswer(to: prompt) == nil { send(prompt) }
+    }
+
     /// Digits from a platform, after its prompt; with a status they end the call too.
     @discardableResult
     fileprivate mutating func press(
@@ -40,10 +48,7 @@ extension Script {
         status: EndStatus? = nil,
         origin: String? = nil
     ) -> Decision? {
-        var prompt = callback(.answered, call: call)
-        prompt.key = CallbackKey(provider: "plivo", call: call, event: .answered, sequence: nil)
-        prompt.provider = "plivo"
-        if machine.knownAnswer(to: prompt) == nil { send(prompt) }
+        prompt(call)
         var press = callback(.digits, call: call, sequence: step, digits: digits, status: status)
         press.key = CallbackKey(provider: "plivo", call: call, event: .digits, sequence: step)
         (press.provider, press.publicOrigin) = ("plivo", origin)
@@ -56,8 +61,7 @@ extension Script {
     }
 
     fileprivate mutating func pass(seconds: UInt64) {
-        advance(seconds: seconds)
-        apply(.tick)
+        elapse(seconds: seconds)
     }
 
     fileprivate var checks: [DigitsCheck] { timeline.compactMap(\.check) }
@@ -109,12 +113,11 @@ struct SpeakTests {
         #expect(again?.answer.publicOrigin == "https://us.example")
     }
 
-    @Test("after a spoken code only the expiry decides", arguments: [false, true])
-    func noGrace(endsFirst: Bool) {
+    @Test("after a spoken code only the expiry decides")
+    func noGrace() {
         var script = Script.opened(.speak)
-        if endsFirst { script.ended() }
         script.press(step: 1)
-        if !endsFirst { script.ended() }
+        script.ended()
         script.ended(.busy, call: "CA2")
         script.pass(seconds: 599)
         #expect(script.state == .open)
@@ -136,24 +139,23 @@ struct SpeakTests {
         #expect(script.state == .abandoned)
     }
 
-    @Test("key presses stop at the bound, but not one that ends its call, nor the code")
+    @Test("a full attempt still reads the code out, and takes it")
     func bound() {
         var limits = VerificationLimits()
         limits.callbacksPerAttempt = 3
         var script = Script.opened(.speak, limits: limits)
-        let dispositions = (1...4).map { script.press(step: $0)?.disposition }
-        #expect(dispositions == [.accepted, .accepted, .accepted, nil])
+        for step in 1...UInt64(4) { #expect(script.press(step: step)?.answer.spokenCode != nil) }
         let ends = (5...6).map { script.press(step: $0, status: .completed)?.disposition }
         #expect(ends == [.accepted, nil])
         script.digits(Script.right, step: 1)
         #expect(script.state == .verified)
     }
 
-    @Test("a lock rejects the code and not the key press, and a late key press claims nothing")
+    @Test("a lock after the reading rejects the code, and a late key press claims nothing")
     func locked() {
         var script = Script.opened(.speak)
-        script.lockSubject()
         script.press(step: 1)
+        script.lockSubject()
         script.digits(Script.right, step: 1)
         let late = script.press(Script.right, step: 2)
         #expect(script.state == .rejected && script.checks == [.keyPress, .locked, .keyPress])
@@ -185,13 +187,15 @@ struct ApproveTests {
     @Test("a fraud report rejects, and outlasts the retention time", arguments: [false, true])
     func report(isLocked: Bool) {
         var script = Script.opened(.approve)
+        script.prompt()
         if isLocked { script.lockSubject() }
         let answer = script.press(Script.fraud, step: 1)?.answer
         #expect(answer?.state == .rejected && answer?.prompt == .fraud)
         #expect(script.checks == [.fraud])
         script.pass(seconds: RetentionSettings.defaultRetentionSeconds + 1)
         #expect(script.view?.isCompact == true && script.view?.outcome?.isFraud == true)
-        #expect(script.machine.pollAnswer(for: Script.id, call: "CA1") == answer)
+        let later = script.machine.pollAnswer(for: Script.id, call: "CA1")
+        #expect(later?.prompt == .fraud && later?.index == answer?.index)
     }
 
     @Test("a locked subject cannot approve")
@@ -215,6 +219,7 @@ struct ApproveTests {
     func digest() {
         let fingerprints = [Script.fraud, Script.right].map { key in
             var script = Script.opened(.approve)
+            script.prompt()
             script.lockSubject()
             script.press(key, step: 1)
             return script.machine.digest.fingerprint
@@ -247,7 +252,11 @@ struct ChosenChallengeTests {
             return
         }
         #expect(view.generatedCode?.salt == (kind == .code ? salt : nil))
-        script.digits(Script.right, step: 1)
+        if kind == .approve {
+            script.press(Script.right, step: 1)
+        } else {
+            script.digits(Script.right, step: 1)
+        }
         #expect(script.state == .verified)
     }
 

@@ -77,11 +77,13 @@ struct PagingTests {
         let hash = AttemptHash(key: seed, bits: hashBits)
         var paged = StateMachine(hash: hash)
         var plain = StateMachine()
-        for step in 1...steps {
+        paged.activate(.newest, at: EntryIndex(1), time: traffic.script.time)
+        plain.activate(.newest, at: EntryIndex(1), time: traffic.script.time)
+        for step in 2...steps {
             let command: Command =
-                step == 1
+                step == 2
                 ? .defineFlow(Script.code)
-                : step == 2 ? .defineFlow(Script.confirm) : traffic.next()
+                : step == 3 ? .defineFlow(Script.confirm) : traffic.next()
             let (index, time) = (EntryIndex(UInt64(step)), traffic.script.time)
             let expected = plain.apply(command, at: index, time: time)
             store.load(for: command, into: &paged)
@@ -105,7 +107,10 @@ struct PagingTests {
     func backlog() {
         var script = Script()
         var machine = StateMachine()
-        let openings = (0..<4000).map { Command.open(script.opening(Script.attempt("va_\($0)"))) }
+        // Without subjects, every record is an attempt's.
+        let openings = (0..<4000).map {
+            Command.open(script.opening(Script.attempt("va_\($0)"), subject: ""))
+        }
         for (at, command) in ([.defineFlow(Script.code)] + openings).enumerated() {
             _ = machine.apply(command, at: EntryIndex(UInt64(at + 1)), time: script.time)
         }
@@ -196,7 +201,11 @@ struct PagingTests {
             var machine = StateMachine()
             var script = Script()
             _ = machine.apply(.defineFlow(Script.code), at: EntryIndex(1), time: script.time)
-            _ = machine.apply(.open(script.opening()), at: EntryIndex(2), time: script.time)
+            _ = machine.apply(
+                .open(script.opening(subject: "")),
+                at: EntryIndex(2),
+                time: script.time
+            )
             let cancel = script.callback(.cancel, key: "c", call: nil)
             machine.paged(through: store) {
                 _ = $0.apply(.callback(cancel), at: EntryIndex(3), time: script.time)
@@ -215,7 +224,7 @@ struct PagingTests {
         var machine = StateMachine()
         var script = Script()
         _ = machine.apply(.defineFlow(Script.code), at: EntryIndex(1), time: script.time)
-        let open = script.opening()
+        let open = script.opening(subject: "")
         _ = machine.apply(.open(open), at: EntryIndex(2), time: script.time)
         let cancel = script.callback(.cancel, key: "c", call: nil)
         machine.paged(through: store) {
@@ -261,7 +270,7 @@ struct PagingTests {
         var machine = StateMachine()
         var script = Script()
         _ = machine.apply(.defineFlow(Script.code), at: EntryIndex(1), time: script.time)
-        _ = machine.apply(.open(script.opening()), at: EntryIndex(2), time: script.time)
+        _ = machine.apply(.open(script.opening(subject: "")), at: EntryIndex(2), time: script.time)
         for (step, callback) in [
             script.callback(.answered), script.callback(.digits, digits: Script.wrong),
             script.callback(.cancel, key: "c", call: nil),

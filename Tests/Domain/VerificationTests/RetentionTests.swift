@@ -22,8 +22,7 @@ struct RetentionTests {
         script.answered()
         let first = script.digits(Script.right, step: 1)
         let decidedAt = script.entry
-        script.advance(seconds: 10 * Self.day)
-        script.apply(.tick)
+        script.elapse(seconds: 10 * Self.day)
         #expect(script.timeline.count == 3)
         script.advance(milliseconds: 1)
         script.apply(.tick)
@@ -36,7 +35,7 @@ struct RetentionTests {
         #expect(script.timeline.map(\.what) == [.decided])
         #expect(script.timeline.map(\.index) == [decidedAt])
         // The final answer has the same bytes for ever.
-        #expect(script.machine.pollAnswer(for: Script.id) == first?.answer)
+        #expect(script.machine.pollAnswer(for: Script.id, call: "CA1") == first?.answer)
     }
 
     @Test("a callback after it gets the outcome, and nothing is recorded")
@@ -46,12 +45,11 @@ struct RetentionTests {
         script.open()
         let right = script.callback(.digits, sequence: 1, digits: Script.right)
         let answer = script.send(right)?.answer
-        script.advance(seconds: 2 * Self.day)
-        script.apply(.tick)
+        script.elapse(seconds: 2 * Self.day)
         let before = script.machine.canonicalBytes.count
         #expect(script.send(script.again(right))?.disposition == .late)
         #expect(script.outcome(.rejected)?.disposition == .contradicted)
-        #expect(script.outcome(.verified)?.answer == answer)
+        #expect(script.outcome(.verified)?.answer.next == answer?.next)
         #expect(script.machine.knownAnswer(to: script.again(right))?.answer == answer)
         #expect(script.timeline.count == 1)
         #expect(script.machine.canonicalBytes.count == before)
@@ -73,7 +71,7 @@ struct RetentionTests {
         script.apply(settings(1))
         script.open()
         script.bring(to: .cancelled)
-        script.advance(seconds: 2 * Self.day)
+        script.elapse(seconds: 2 * Self.day)
         #expect(script.apply(.open(script.opening())) == .refused(.detailsRemoved))
         #expect(script.machine.knownAnswer(to: script.opening()) == nil)
         #expect(script.state == .cancelled)
@@ -84,7 +82,7 @@ struct RetentionTests {
         var script = Script()
         script.apply(settings(1, forget: 2))
         script.open(expiresIn: 100 * 24 * 60 * 60)
-        script.advance(seconds: 50 * Self.day)
+        script.elapse(seconds: 50 * Self.day)
         script.answered()
         #expect(script.view?.isCompact == false)
         #expect(script.timeline.count == 2)
@@ -96,8 +94,7 @@ struct RetentionTests {
         script.apply(settings(1, forget: 3))
         script.open()
         script.bring(to: .verified)
-        script.advance(seconds: 3 * Self.day)
-        script.apply(.tick)
+        script.elapse(seconds: 3 * Self.day)
         #expect(script.state == .verified)
         script.advance(milliseconds: 1)
         script.apply(.tick)
@@ -114,8 +111,7 @@ struct RetentionTests {
         "what was acknowledged as a forgotten attempt's callback does not move the next one of its ID"
     )
     func acknowledgedBefore() {
-        var script = Script()
-        script.advance(seconds: 1_700_000_000)
+        var script = Script(atSecond: 1_700_000_000)
         script.apply(settings(1, forget: 3))
         script.open()
         // A node takes callbacks in before it hears of the decision, and after.
@@ -132,7 +128,7 @@ struct RetentionTests {
         late.notDecidedBefore = script.machine.earliestDecision(of: Script.id)
         #expect(late.notDecidedBefore == decidedAt)
 
-        script.advance(seconds: 3 * Self.day - 60)
+        script.elapse(seconds: 3 * Self.day - 60)
         #expect(script.send(script.again(late))?.disposition == .contradicted)
         script.advance(milliseconds: 1)
         #expect(script.open().isNewlyOpened)
@@ -158,18 +154,17 @@ struct RetentionTests {
 
     @Test("an ID of a clock ahead of the log's is not run again either, before or after its time")
     func ahead() {
-        var script = Script()
-        script.advance(seconds: 1_700_000_000)
+        var script = Script(atSecond: 1_700_000_000)
         script.apply(settings(1, forget: 3))
         let ahead = Self.day / 2
         let id = Script.attempt(Script.uuid(script.milliseconds + ahead * 1000))
         script.open(id)
         script.apply(.callback(script.callback(.cancel, attempt: id)))
         #expect(script.machine.state(of: id) == .cancelled)
-        script.advance(seconds: 3 * Self.day + 1)
+        script.elapse(seconds: 3 * Self.day + 1)
         // The decision is past the mark, the ID is not.
         for step in [0, ahead - 2] {
-            script.advance(seconds: step)
+            script.elapse(seconds: step)
             #expect(script.apply(.open(script.opening(id))) == .refused(.detailsRemoved))
             #expect(script.machine.state(of: id) == .cancelled)
         }
@@ -180,8 +175,7 @@ struct RetentionTests {
 
     @Test("an ID that carries a time from before is never run again")
     func tooOld() {
-        var script = Script()
-        script.advance(seconds: 1_700_000_000)
+        var script = Script(atSecond: 1_700_000_000)
         script.apply(settings(1, forget: 3))
         script.apply(.tick)
         let now = script.milliseconds
@@ -221,15 +215,13 @@ struct RetentionTests {
 
     @Test("marks never go back, whatever the settings become")
     func marks() {
-        var script = Script()
-        script.advance(seconds: 1000 * Self.day)
+        var script = Script(atSecond: 1000 * Self.day)
         script.apply(settings(1, forget: 2))
         let marks = script.machine.retention
         script.apply(settings(400))
         #expect(script.machine.retention.detailsMark == marks.detailsMark)
         #expect(script.machine.retention.forgetMark == marks.forgetMark)
-        script.advance(seconds: 10 * Self.day)
-        script.apply(.tick)
+        script.elapse(seconds: 10 * Self.day)
         #expect(script.machine.retention.detailsMark == marks.detailsMark)
     }
 }

@@ -4,7 +4,7 @@ import Verification
 struct Script: ~Copyable {
     var machine: StateMachine
     private(set) var index: UInt64 = 0
-    private(set) var milliseconds: UInt64 = 1_000_000
+    private(set) var milliseconds: UInt64
     private var requests: UInt64 = 0
     private let store: TestStore?
 
@@ -18,7 +18,12 @@ struct Script: ~Copyable {
     static let wrong = [UInt8](repeating: 0xBB, count: 32)
     static let id = attempt("va_1")
 
-    init(limits: VerificationLimits = .init(), level: FeatureLevel = .newest) {
+    init(
+        limits: VerificationLimits = .init(),
+        level: FeatureLevel = .newest,
+        atSecond start: UInt64 = 1000
+    ) {
+        milliseconds = start * 1000
         machine = StateMachine(limits: limits, hash: AttemptHash(key: 7))
         store = Script.isPaged ? TestStore() : nil
         if level > .initial { activate(level) }
@@ -82,6 +87,15 @@ struct Script: ~Copyable {
 
     mutating func advance(seconds: UInt64) { milliseconds += seconds * 1000 }
     mutating func advance(milliseconds more: UInt64) { milliseconds += more }
+
+    /// Lets time pass as under a leader that confirms the date; retention distrusts a leap.
+    mutating func elapse(seconds: UInt64) {
+        let step: UInt64 = 12 * 3600
+        for passed in stride(from: 0, to: seconds, by: Int(step)) {
+            advance(seconds: min(step, seconds - passed))
+            apply(.clock(.confirm(time, request: nil)))
+        }
+    }
 
     /// Where and when something arrives next; each one is a request of its own.
     mutating func origin(node: UInt32 = 1, region: String = "us-east") -> Origin {

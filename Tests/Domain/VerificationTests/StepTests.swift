@@ -11,27 +11,17 @@ struct StepTests {
         #expect(script.send(script.callback(.ringing))?.answer == script.answer(.none))
         #expect(
             script.answered()?.answer
-                == script.answer(.gather(digits: 6, triesLeft: 3, step: 1))
+                == script.answer(.gather(digits: 6, triesLeft: 3, step: 1), .first)
         )
         #expect(
             script.digits(Script.wrong, step: 1)?.answer
-                == script.answer(.gather(digits: 6, triesLeft: 2, step: 2))
+                == script.answer(.gather(digits: 6, triesLeft: 2, step: 2), .retry)
         )
         #expect(script.view?.triesLeft == 2)
         let decision = script.digits(Script.right, step: 2)
-        #expect(
-            decision
-                == Decision(
-                    disposition: .accepted,
-                    answer: Answer(
-                        attempt: Script.id,
-                        state: .verified,
-                        index: script.entry,
-                        next: .redirect(url: "https://bank.example/ivr/ok"),
-                        flow: Script.code.digest
-                    )
-                )
-        )
+        var passed = script.answer(.redirect(url: "https://bank.example/ivr/ok"))
+        (passed.state, passed.isCallVerified) = (.verified, true)
+        #expect(decision == Decision(disposition: .accepted, answer: passed))
         #expect(script.state == .verified)
     }
 
@@ -39,21 +29,16 @@ struct StepTests {
     func confirmFlow() {
         var script = Script()
         script.open(flow: Script.confirm, challenge: nil)
-        let opened = script.entry
         let waits = NextStep.wait(seconds: 2)
         #expect(
             script.machine.pollAnswer(for: Script.id)
-                == Answer(
-                    attempt: Script.id,
-                    state: .open,
-                    index: opened,
-                    next: waits,
-                    flow: Script.confirm.digest
-                )
+                == script.answer(waits, .retry, flow: Script.confirm)
         )
-        let answered = script.answered()
-        #expect(answered?.answer == script.answer(waits, flow: Script.confirm))
-        #expect(script.machine.pollAnswer(for: Script.id) == answered?.answer)
+        #expect(script.answered()?.answer == script.answer(waits, .first, flow: Script.confirm))
+        #expect(
+            script.machine.pollAnswer(for: Script.id)
+                == script.answer(waits, .retry, flow: Script.confirm)
+        )
         let outcome = script.outcome(.verified)
         #expect(outcome?.answer.next == .redirect(url: "https://bank.example/ivr/ok"))
         #expect(script.machine.pollAnswer(for: Script.id) == outcome?.answer)
@@ -65,7 +50,7 @@ struct StepTests {
         script.open(flow: Script.confirm)
         let decision = script.digits(Script.right, step: 1)
         #expect(decision?.disposition == .accepted)
-        #expect(decision?.answer == script.answer(.wait(seconds: 2), flow: Script.confirm))
+        #expect(decision?.answer == script.answer(.wait(seconds: 2), .first, flow: Script.confirm))
         #expect(script.state == .open)
         #expect(script.view?.triesLeft == 3)
     }
@@ -79,7 +64,7 @@ struct StepTests {
         )
         let decision = script.digits(Script.wrong, step: 1)
         #expect(decision?.disposition == .accepted)
-        #expect(decision?.answer == script.answer(.wait(seconds: 2)))
+        #expect(decision?.answer == script.answer(.wait(seconds: 2), .hold))
         // The poll of the waiting call does not ask for them once more.
         #expect(script.machine.pollAnswer(for: Script.id)?.next == .wait(seconds: 2))
         #expect(script.view?.triesLeft == 3)
@@ -168,13 +153,18 @@ struct StepTests {
         script.answered()
         let deciding = script.digits(Script.right, step: 1)?.answer
         let others = [
-            script.answered("voice-url"), script.ended(), script.outcome(.rejected),
-            script.outcome(.verified), script.cancel(), script.digits(Script.wrong, step: 2),
+            script.answered("voice-url"), script.ended(), script.digits(Script.wrong, step: 2),
             script.digits(Script.right, step: 3),
-            script.send(script.callback(.ringing, call: "CA9")),
         ]
         for other in others { #expect(other?.answer == deciding) }
-        #expect(script.machine.pollAnswer(for: Script.id) == deciding)
+        #expect(script.machine.pollAnswer(for: Script.id, call: "CA1") == deciding)
+        // Only a call is told whether it is the verified one.
+        var withoutCall = deciding
+        withoutCall?.isCallVerified = nil
+        for other in [script.outcome(.rejected), script.outcome(.verified), script.cancel()] {
+            #expect(other?.answer == withoutCall)
+        }
+        #expect(script.machine.pollAnswer(for: Script.id) == withoutCall)
     }
 
     @Test("an outcome that names none is recorded and moves nothing")
@@ -203,7 +193,7 @@ struct StepTests {
         script.digits(Script.wrong, step: 1)
         #expect(
             script.machine.pollAnswer(for: Script.id)
-                == script.answer(.gather(digits: 6, triesLeft: 2, step: 2))
+                == script.answer(.gather(digits: 6, triesLeft: 2, step: 2), .first)
         )
         #expect(script.machine.pollAnswer(for: Script.attempt("other")) == nil)
     }

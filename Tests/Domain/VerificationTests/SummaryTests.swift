@@ -5,8 +5,7 @@ import Verification
 struct SummaryTests {
     @Test("older outcomes count without a cause, and the groups are limited")
     func manyHours() {
-        var script = Script()
-        script.activate(.newest)
+        var script = Script(level: .two)
         for number in 0...Summary.maxGroups {
             let id = Script.attempt("va_\(number)")
             script.apply(.open(script.opening(id)))

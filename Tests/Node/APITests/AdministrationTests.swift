@@ -244,10 +244,13 @@ struct AdministrationTests {
                         "webhooks: { new: { secrets: ['whsec_\(String(repeating: "cdab", count: 8))'] },"
                 )
             }
+            // The leader registers a webhook as soon as a node announces it.
+            cluster.replicas.intercept = { _, _, message in
+                if case .webhooks = message { nil } else { message }
+            }
             try cluster.start(3)
-            #expect(
-                try cluster.post("webhooks/new/pause", at: 3).text.contains("is not registered")
-            )
+            let unknown = try cluster.post("webhooks/new/pause", at: 3).text
+            #expect(unknown.contains("is not registered"), "\(unknown)")
             try cluster.addOutcomes(0..<3)
             cluster.replicas.run(for: .seconds(2))
             let refusal = try cluster.post("webhooks/crm/replay", #"{"from":9}"#, at: 2)

@@ -6,8 +6,8 @@ import Testing
 import Verification
 
 extension VirtualCluster {
-    fileprivate func finding(_ code: FindingCode) throws -> Finding? {
-        try findings().first { $0.code == code.rawValue }
+    fileprivate func finding(_ code: FindingCode, at node: Int = 1) throws -> Finding? {
+        try findings(at: node).first { $0.code == code.rawValue }
     }
 
     fileprivate func start(_ nodes: [Int], supporting level: FeatureLevel) throws {
@@ -96,8 +96,9 @@ struct FindingCauseTests {
                 // An old leader activates its own level.
                 guard try cluster.leader() != old else { return }
                 hasNewNodeLed = true
-                try cluster.awaitUnfinishedUpgrade()
-                let found = try #require(try cluster.finding(.upgradeUnfinished))
+                let new = cluster.numbers.filter { $0 != old }
+                try cluster.awaitUnfinishedUpgrade(at: new)
+                let found = try #require(try cluster.finding(.upgradeUnfinished, at: new[0]))
                 #expect(found.severity == .critical && found.text.contains("level 1,"))
                 try cluster.start([old], supporting: .newest)
                 try cluster.awaitUnfinishedUpgrade()

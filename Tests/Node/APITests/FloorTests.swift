@@ -13,7 +13,7 @@ import Verification
 
 /// An attempt as a release below the floor has put it into the log.
 private struct StoredAttempt {
-    static let number = "+5215555550101"
+    static let number = "+15555550101"
 
     let name: String
     let level: FeatureLevel

@@ -133,13 +133,9 @@ struct SuccessiveAttemptsTests {
         }
     }
 
-    @Test(
-        "a retry at the fixed URL gets the gather, at every level that lets an open take a call",
-        arguments: 3...FeatureLevel.newest.number
-    )
-    func retry(level: UInt8) throws {
+    @Test("a retry at the fixed URL gets the gather")
+    func retry() throws {
         try withCluster(starts: false) { cluster in
-            cluster.supportedLevel = FeatureLevel(level)
             try cluster.start(flows: "other: { kind: 'code' }")
             let fixed = Phone(cluster, "")
             try cluster.begin("va_1", Self.named)

@@ -72,11 +72,10 @@ struct SurvivorTests {
         [false, true]
     )
     func carriesOver(isUpgraded: Bool, hasCheckpoint: Bool) throws {
-        let configure: (inout ReplicaConfiguration) -> Void = {
+        let old = try LoneNode.withAttempts(40) {
             if !isUpgraded { $0.release.level = .initial }
             if hasCheckpoint { $0.state.checkpointBytes = 2000 }
         }
-        let old = try LoneNode.withAttempts(40, configure: configure)
         for attempt in ["va_truncated", "va_uncommitted", "va_queued"] { try old.open(attempt) }
         old.wait(.seconds(1))
         var source = old.disk
@@ -126,13 +125,11 @@ struct SurvivorTests {
         #expect(!log.places.contains { $0.entry.kind == .configuration })
         #expect(log.identity?.level == (isUpgraded ? 9 : 1))
 
-        let new = try LoneNode(
-            on: disk,
-            cluster: "new",
-            run: 50,
-            startsAt: 60,
-            configure: configure
-        )
+        let new = try LoneNode(on: disk, cluster: "new", run: 50, startsAt: 60)
+        new.wait(.seconds(1))
+        #expect(new.with { $0.hasDrainedIntake } == isUpgraded)
+        let now = new.now
+        _ = new.with { $0.finishUpgrade(context: .max, at: now) }
         new.wait(.seconds(1))
         #expect(new.replica.raft.membership.nodes == [NodeID(1)])
         #expect(new.with { $0.hasDrainedIntake })

@@ -82,7 +82,7 @@ struct UpgradeTests {
         #expect(blockers.map(\.node) == [NodeID(3)] && blockers[0].release == .old)
         for release in [Release.current, .old, .current] {
             try restart(2, as: release, releases, cluster)
-            #expect(levels(cluster) == [.initial, .initial, .initial])
+            #expect(levels(cluster).allSatisfy { $0 == Release.old.level })
         }
         let follower = (try cluster.awaitLeader() + 1) % 3
         #expect(finish(at: follower, cluster) == [])
@@ -103,6 +103,8 @@ struct UpgradeTests {
         let cluster = try cluster(releases, keepsLittleLog: needsSnapshot)
         try restart(2, as: .current, releases, cluster)
         try cluster.elect(0)
+        let before = try #require(levels(cluster)[2])
+        try #require(before < .newest)
         cluster.cutOff(2)
         #expect(finish(at: 0, cluster) == [])
         cluster.run(for: .milliseconds(50))
@@ -115,7 +117,7 @@ struct UpgradeTests {
         try cluster.start(2)
         cluster.heal()
         cluster.run(for: .seconds(3))
-        #expect(levels(cluster) == [.newest, .newest, .initial])
+        #expect(levels(cluster) == [.newest, .newest, before])
         #expect(
             cluster.notices.contains { $0.node == 2 && $0.notice == .levelUnsupported(.newest) }
         )

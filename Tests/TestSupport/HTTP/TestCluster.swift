@@ -50,16 +50,16 @@ extension TestCluster {
         }
     }
 
-    /// Whether a node's metrics have this line.
     /// Waits until every node has caught up with a cluster that is below the floor.
-    func awaitUnfinishedUpgrade() throws {
-        for node in numbers {
+    func awaitUnfinishedUpgrade(at some: [Int]? = nil) throws {
+        for node in some ?? numbers {
             try eventually("node \(node) asks for the upgrade", on: clock) {
                 (try? get("/readyz", at: node, token: nil))?.text.contains("upgrade finish") == true
             }
         }
     }
 
+    /// Whether a node's metrics have this line.
     func hasMetric(_ sample: String, at node: Int) throws -> Bool {
         try get("/metrics", at: node, token: nil).text.contains("\n\(sample)\n")
     }

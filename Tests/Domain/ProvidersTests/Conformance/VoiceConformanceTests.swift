@@ -110,7 +110,7 @@ struct VoiceConformanceTests {
 
     @Test("US English gets no voice", arguments: Platform.allCases)
     func english(platform: Platform) throws {
-        #expect(try sent(platform, "en-US").hasSuffix("en-US"))
+        #expect(try sent(platform, "en-US").hasSuffix(platform == .bandwidth ? "en_US" : "en-US"))
     }
 
     @Test("the languages of the built-in prompts are spoken", arguments: Platform.allCases)

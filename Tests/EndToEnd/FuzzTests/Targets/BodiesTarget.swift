@@ -64,7 +64,7 @@ struct BodiesTarget: FuzzTarget {
             (.callback, "call=CA1&event=ended&status=completed"),
             (.transfer, #"{"node":2}"#),
         ]
-        return texts.map { [$0.rawValue, 0] + $1.bytes }
+        return texts.map { [$0.rawValue] + $1.bytes }
     }
 
     func run(_ input: [UInt8]) throws -> Bool {

@@ -128,7 +128,7 @@ struct AnswerBodyTests {
         )
         #expect(
             Fixture.text(AttemptBody.opened(view(), keys: Fixture.keys))
-                == #"{"attempt":"va_1","flow":"login","subject":"user-8472","state":"open","terminal":false,"opened_at":"2026-11-23T17:52:06.562Z","expires_at":"2026-11-23T18:02:06.562Z","tries_left":2}"#
+                == #"{"attempt":"va_1","flow":"login","subject":"user-8472","state":"open","terminal":false,"opened_at":"2026-11-23T17:52:06.562Z","expires_at":"2026-11-23T18:02:06.562Z","tries_left":2,"url_token":"9bc49c63f7933fc2f1cfc22d60616f00"}"#
         )
     }
 

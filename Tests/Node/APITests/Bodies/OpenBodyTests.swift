@@ -30,23 +30,22 @@ struct OpenBodyTests {
             ),
             origin: Fixture.origin
         )
-        #expect(
-            IncomingOpen(opening.open, of: opening.flow).command
-                == OpenAttempt(
-                    attempt: attempt,
-                    flow: Fixture.flow.digest,
-                    subject: "user-8472",
-                    expiresInSeconds: 300,
-                    challenge: Fixture.digest(attempt, Array("482913".utf8)),
-                    maxTries: 5,
-                    targets: [
-                        Target(state: .verified, url: "https://bank.example/ivr/ok"),
-                        Target(state: .rejected, url: "https://bank.example/ivr/no"),
-                    ],
-                    stated: [.expiresIn, .maxTries, .target(.verified), .target(.rejected)],
-                    origin: Fixture.origin
-                )
+        var expected = OpenAttempt(
+            attempt: attempt,
+            flow: Fixture.flow.digest,
+            subject: "user-8472",
+            expiresInSeconds: 300,
+            challenge: Fixture.digest(attempt, Array("482913".utf8)),
+            maxTries: 5,
+            targets: [
+                Target(state: .verified, url: "https://bank.example/ivr/ok"),
+                Target(state: .rejected, url: "https://bank.example/ivr/no"),
+            ],
+            stated: [.expiresIn, .maxTries, .target(.verified), .target(.rejected)],
+            origin: Fixture.origin
         )
+        expected.codeShape = DigitsShape(rawValue: 6)
+        #expect(IncomingOpen(opening.open, of: opening.flow).command == expected)
         #expect(opening.flow == Fixture.flow)
         #expect(!"\(opening)".contains("482913"))
     }

@@ -115,6 +115,7 @@ final class VirtualNode {
         guard let exchange = forServer else { return }
         switch exchange.route.kind {
         case .readyz: frontEnd.respond(exchange, readiness)
+        case .routez: frontEnd.respond(exchange, frontEnd.health.routability(process.replica))
         case .metrics: frontEnd.respond(exchange, .plain(metrics))
         case .cluster:
             let body = ClusterBody(
