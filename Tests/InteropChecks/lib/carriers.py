@@ -25,7 +25,7 @@ import vonage_voice
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 from kit.server import Handler, Server, server_tls
-from platforms import CODE, TARGET, Attempt, Call, has_level_five
+from platforms import CODE, TARGET, Attempt, Call
 from telnyx._utils import maybe_transform
 from telnyx.types.texml.accounts.call_calls_params import BodyWithURL
 from vendors import PLATFORMS, Jambonz, Platform, Request
@@ -299,7 +299,6 @@ def main() -> None:
         api = Server(Recorder, cluster.port, tls=tls).origin
         numbers = configure(cluster, api)
         cluster.start(*NODES)
-        wait_until("feature level 5 is active", lambda: has_level_five(cluster))
         for kind in PLATFORMS:
             if kind.name in SDKS:
                 for flow, extension in ("plain", ""), ("detecting", ""), ("detecting", EXTENSION):

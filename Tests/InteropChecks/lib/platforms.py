@@ -351,11 +351,6 @@ def check_holds(cluster: Cluster, platforms: list[Platform]) -> None:
         attempt.assert_state("verified")
 
 
-def has_level_five(cluster: Cluster) -> bool:
-    metrics = cluster.request(1, "GET", "/metrics", role="read")[1]
-    return any(int(level) >= 5 for level in re.findall(rb"(?m)^verdict_feature_level(?:{.*})? (\d+)", metrics))
-
-
 def main() -> None:
     (page,) = re.findall(r"(?s)```xml\n(<\?xml.*?)```", Path("docs/connect/other-platforms.md").read_text())
     VoiceXML.validate(page.encode())
@@ -374,7 +369,6 @@ def main() -> None:
         flows += f"recorded: {json.dumps(recorded)}, assisted: {json.dumps(assisted)},"
         cluster.configure({"flows: {": "flows: {" + flows})
         cluster.start(1, 2, 3)
-        wait_until("feature level 5 is active", lambda: has_level_five(cluster))
         expiring = [Attempt(cluster, each, "recorded", challenge={"digits": CODE}, expires_in=10) for each in platforms]
         for platform in platforms:
             for check in (

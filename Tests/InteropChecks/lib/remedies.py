@@ -125,14 +125,19 @@ def old_settings(scene: Scene, operator: Operator) -> None:
     assert "can be stopped" in operator.paste(operator.line("restart_needed"))
 
 
+def offer_next_level(body: dict) -> None:
+    for node in body["nodes"]:
+        node["supported_level"] = body["level"] + 1
+
+
 def rare_states(scene: Scene, operator: Operator) -> None:
     edits: dict[str, Edit] = {}
     view = "/v1/cluster"
     members = "/v1/cluster/members"
     follower = scene.read("cluster")["leader"] % len(NODES)
     states: list[tuple[str, str, Edit]] = [
-        ("upgrade_unfinished", view, lambda body: body.update(level=5)),
-        ("log_time_ahead", view, lambda body: body.update(level=5, log_time_lead_ms=10**8)),
+        ("upgrade_unfinished", view, offer_next_level),
+        ("log_time_ahead", view, lambda body: body.update(log_time_lead_ms=10**8)),
         ("member_change", members, lambda body: body.update(changing=3)),
         ("node_unhealthy", view, lambda body: body["nodes"][follower].update(condition="quarantined")),
     ]
