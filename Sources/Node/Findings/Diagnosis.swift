@@ -5,10 +5,11 @@ package enum Diagnosis {
     /// A night without running is not worth a note.
     package static let notableDelaySeconds: UInt64 = 86_400
     static let tlsRemedy = "check the nodes' certificates, and that each peer_tls.ca has their CA"
-    /// Their remedies would mislead while no cluster is founded.
+    /// Their remedies would mislead while no cluster is founded, or while it is below the floor.
     private static let effectsOfBootstrapWait = [
         FindingCode.noLeader, .noMajority, .nodeUnhealthy, .opensRefused,
     ].map(\.rawValue)
+    private static let effectsOfFloor = [FindingCode.opensRefused, .dialsWaiting].map(\.rawValue)
 
     /// Worst first, and symptoms before their possible causes.
     package static func findings(of cluster: ClusterFacts) -> [Finding] {
@@ -28,6 +29,7 @@ package enum Diagnosis {
         if let wait = tlsRefusal(in: cluster) ?? bootstrapWait(in: cluster) {
             all = [wait] + all.filter { !effectsOfBootstrapWait.contains($0.code) }
         }
+        if cluster.awaitsUpgradeFinish { all.removeAll { effectsOfFloor.contains($0.code) } }
         return Finding.Severity.allCases.flatMap { severity in
             all.filter { $0.severity == severity }
         }
@@ -217,22 +219,23 @@ package enum Diagnosis {
     }
 
     private static func upgrade(of cluster: ClusterFacts) -> Finding? {
-        guard !cluster.isBelowFloor else {
-            guard cluster.awaitsUpgradeFinish else { return nil }
-            return Finding(
-                .upgradeUnfinished,
-                .critical,
-                "the cluster is at feature level \(cluster.level), which this release does not serve, so nobody is verified: no node takes an open or a callback",
-                remedy: "run this release on every node, take a backup, and finish the upgrade",
-                command: "verdict upgrade finish"
-            )
-        }
         guard let newest = cluster.nodes.compactMap(\.release?.level).max(), newest > cluster.level,
-            !cluster.isUnfounded
+            !cluster.isUnfounded, !cluster.isBelowFloor || cluster.awaitsUpgradeFinish
         else { return nil }
         let waiting = cluster.nodes.filter { $0.release?.level ?? 0 < newest }.map { node in
             "node \(node.number) "
                 + (node.release.map { "runs \($0.version)" } ?? "does not respond")
+        }
+        guard !cluster.isBelowFloor else {
+            let fault =
+                "the cluster is at feature level \(cluster.level), which this release does not serve, so nobody is verified"
+            return Finding(
+                .upgradeUnfinished,
+                .critical,
+                ([fault] + waiting).joined(separator: "; "),
+                remedy: "run this release on every node, take a backup, and finish the upgrade",
+                command: "verdict upgrade finish"
+            )
         }
         let progress =
             "an upgrade to level \(newest) is in progress: \(waiting.joined(separator: ", "))"

@@ -132,8 +132,8 @@ package struct RequestHandler {
             )
         }
         if kind != .read, replica.isBelowFloor {
-            let mayCatchUp = !hasCheckedLevel && replica.canCommit
-            return mayCatchUp ? read(.level, &replica, now) : .reply(.unavailable(.belowFloor))
+            // A new or emptied node may only be behind.
+            return hasCheckedLevel ? .reply(.unavailable(.belowFloor)) : read(.level, &replica, now)
         }
         // An open is first checked for the flow that it asks for.
         return load(for: nil, &replica, now) ?? (kind == .open ? nil : refuseFlow(&replica))

@@ -10,7 +10,7 @@ extension NodeConfiguration {
     package var floorWarning: String? {
         guard var disk = try? FileDisk(directory: dataDirectory),
             let identity = try? IdentityFile.load(from: &disk).file?.identity,
-            identity.isFormed, !FeatureLevel(identity.level).isServed
+            identity.isFormed || identity.wasRestored, !FeatureLevel(identity.level).isServed
         else { return nil }
         return """
             \(dataDirectory) is at feature level \(identity.level), and this release serves level \

@@ -53,7 +53,8 @@ package func serve(configurationAt path: String, joins: Bool = false) -> Int32 {
     }
     defer { lines.finish(within: .seconds(1)) }
     let log = Log(settings) { lines.write($0) }
-    for warning in configuration.warnings(with: secrets) + tls.warnings {
+    let warnings = configuration.warnings(with: secrets) + tls.warnings
+    for warning in warnings + [configuration.floorWarning].compactMap(\.self) {
         log.warning("node", "check the configuration", ["finding": .text(warning)])
     }
     if !Allocator.avoidPauses() {

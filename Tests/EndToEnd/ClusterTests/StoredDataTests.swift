@@ -33,6 +33,7 @@ extension ClusterTests {
                 try OldRelease.finishUpgrade(cluster)
                 try cluster.awaitReady()
                 try old.expectRecordedResponses(cluster, onlyReads: true)
+                try old.expectOtherReadingsChangeNoOutcome(cluster)
                 // Level 1 has no feed.
                 guard level > 1 else { return }
                 try old.expectRecordedFeed(cluster)

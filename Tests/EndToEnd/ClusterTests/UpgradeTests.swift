@@ -35,7 +35,6 @@ extension ClusterTests {
                 #expect(!again.errors.contains("upgrade"))
                 for _ in 0..<2 {
                     try old.expectRecordedResponses(cluster)
-                    #expect(try Phone(cluster, "verified_1", call: "CA8").post().passes)
                     for attempt in ["verified_1", "verified_2", "confirmed_1"] {
                         #expect(try Phone(cluster, attempt, call: "CA9").post().isTurnedAway)
                         #expect(try Phone(cluster, attempt).post("?poll=1").passes)
@@ -108,7 +107,7 @@ extension ClusterTests {
                 #expect(try formatVersion(of: backup + "/BACKUP") == 9)
                 try withCluster(nodes: 1, starts: false) { restored in
                     try old.adopt(restored)
-                    try old.restore(backup, to: restored)
+                    try old.restore(backup, to: restored, isUpgraded: true)
                     #expect(try restored.view(of: 1).level == 9)
                     try old.expectRecordedResponses(restored, containing: "_1")
                     #expect(try Phone(restored, "va_1", call: "CA2").post().isTurnedAway)

@@ -112,7 +112,7 @@ struct RoomTests {
         // Codecs and hashes.
         "Verification/Encoding/", "Verification/Comparison/", "Verification/Counters.swift",
         "Verification/Storage/IndexRecord.swift", "Verification/Outcomes/Commitment.swift",
-        "Store/StateStore.swift", "Store/RunWriter.swift", "Configuration/Flows/FlowSettings",
+        "Verification/Storage/StorageFormat.swift", "Configuration/Flows/FlowSettings",
         // What peers announce during an upgrade.
         "Replica/Upgrade/", "Replica/Peers/",
         // Says whether the recovered cluster has an upgrade to finish.

@@ -126,6 +126,7 @@ struct FloorTests {
                         refusal.status == 503 && refusal.text.contains("verdict upgrade finish")
                     )
                 }
+                for number in 0..<12 { _ = try cluster.open("va_\(number)", at: node) }
                 let findings = try cluster.findings(at: node).filter { $0.severity == .critical }
                 #expect(findings.map(\.command) == ["verdict upgrade finish"])
                 #expect(try cluster.attempt("old", at: node).state == "open")
@@ -182,6 +183,14 @@ struct FloorTests {
             try carrier.awaitRequests(1, on: cluster.clock)
             try receiver.awaitRequests(2, on: cluster.clock)
             #expect(try cluster.attempt("queued").state == "cancelled")
+        }
+    }
+
+    @Test("a new cluster holds an open until it has activated its level", arguments: 1...3)
+    func earlyOpen(node: Int) throws {
+        try withCluster(starts: false) { cluster in
+            for node in cluster.numbers { try cluster.start(node) }
+            #expect(try cluster.open("va_1", at: node).status == 201)
         }
     }
 

@@ -17,9 +17,21 @@ struct OldRelease {
         var isRead: Bool { method == "GET" }
 
         /// A read also counts repeated requests, which the test itself sends.
-        func comparable(_ text: String) -> String {
-            guard isRead else { return text }
+        func comparable(_ text: String, isServed: Bool) -> String {
+            guard isRead else { return isServed ? text : Self.withoutWording(text) }
             return text.replacing(#/,"(?:repeated|repeats|last_repeat_at)":[^,}]*/#, with: "")
+        }
+
+        /// Below the floor a retry gets today's words, which differ in these parts alone.
+        private static func withoutWording(_ text: String) -> String {
+            text.replacing(#/<Pause length="\d"/>|<Response/>/#, with: "")
+                .replacing(#/,"(?:url_token|detail)":"[^"]*"/#, with: "")
+        }
+
+        /// Today's code reads another event in it than that level did, so its retry is a new line.
+        func isReadDifferently(at level: Int) -> Bool {
+            level == 1 && body.contains("DialCallStatus=")
+                || level == 6 && body.contains("SipResponseCode=603")
         }
     }
 
@@ -89,7 +101,7 @@ struct OldRelease {
         try #require(try cluster.command("local", "init", "--dir", cluster.directory).status == 0)
     }
 
-    func restore(_ backup: String, to cluster: LocalCluster) throws {
+    func restore(_ backup: String, to cluster: LocalCluster, isUpgraded: Bool = false) throws {
         for node in cluster.numbers {
             let restored = try cluster.command(
                 "restore",
@@ -107,7 +119,7 @@ struct OldRelease {
             try #require(restored.status == 0, "\(restored.errors)")
             try cluster.start(node)
         }
-        try awaitStart(cluster)
+        try isUpgraded ? cluster.awaitReady() : awaitStart(cluster)
     }
 
     /// Waits for nodes that have this release's data, and have not finished the upgrade.
@@ -125,11 +137,24 @@ struct OldRelease {
         let all = try JSONDecoder().decode([Recorded].self, from: fixture("responses.json"))
         for recorded in all where recorded.target.contains(part) && (recorded.isRead || !onlyReads)
         {
+            if recorded.isReadDifferently(at: level) { continue }
             let response = try send(recorded, to: cluster, at: node)
-            let text = recorded.comparable(response.text)
-            let expected = recorded.comparable(recorded.response)
+            let text = recorded.comparable(response.text, isServed: isServed)
+            let expected = recorded.comparable(recorded.response, isServed: isServed)
             #expect(text == expected, "\(recorded.target) \(recorded.body)")
-            #expect(response.status == recorded.status && response.contentType == recorded.type)
+            #expect(response.status == recorded.status)
+            #expect(response.contentType == recorded.type || !isServed && recorded.response.isEmpty)
+        }
+    }
+
+    /// Repeats the requests that `expectRecordedResponses` leaves out, which must decide nothing.
+    func expectOtherReadingsChangeNoOutcome(_ cluster: LocalCluster) throws {
+        let all = try JSONDecoder().decode([Recorded].self, from: fixture("responses.json"))
+        for recorded in all where recorded.isReadDifferently(at: level) {
+            let id = String(try #require(recorded.target.firstMatch(of: /twilio\/(\w+)/)).1)
+            let before = try cluster.attempt(id).state
+            #expect(try send(recorded, to: cluster, at: 1).status == 200)
+            #expect(try before != "open" && cluster.attempt(id).state == before)
         }
     }
 
