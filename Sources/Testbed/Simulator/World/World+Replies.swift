@@ -23,7 +23,8 @@ extension World {
                 at: now
             )
         }
-        if reply == .unavailable { checkAvailability(request) }
+        // Below the floor a node must refuse; a read that fails there is still checked.
+        if reply == .unavailable, checker.model.level.isServed { checkAvailability(request) }
         trace.fold(number << 4 | reply.code)
         trace.note(
             now,
