@@ -19,6 +19,8 @@ package final class ConfiguredFlow: Sendable {
     /// `nil` if the flow declares no variables.
     let variableKinds: [String: VariableKind]?
     let decimalMark: Character?
+    /// By definition, so that an open does not parse the prompts.
+    private let promptVariables: [FlowDigest: [String]]
 
     package init(_ flow: FlowSettings) {
         definition = flow.definition.withDigest
@@ -28,6 +30,9 @@ package final class ConfiguredFlow: Sendable {
         protections = flow.protections
         variableKinds = flow.variableKinds
         decimalMark = flow.decimalMark
+        promptVariables = ([definition] + translations).reduce(into: [:]) {
+            $0[$1.digest] = PromptTemplate.variables(of: $1)
+        }
     }
 
     /// A flow that has nothing but its definition and its targets.
@@ -39,6 +44,12 @@ package final class ConfiguredFlow: Sendable {
         protections = FlowProtections()
         variableKinds = nil
         decimalMark = nil
+        promptVariables = [definition.digest: PromptTemplate.variables(of: definition)]
+    }
+
+    /// The variables that the prompts of one of its definitions speak.
+    func variables(of definition: FlowDefinition) -> [String] {
+        promptVariables[definition.digest] ?? []
     }
 
     /// The definition nearest to a language.

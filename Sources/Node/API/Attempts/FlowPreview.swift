@@ -15,7 +15,7 @@ package struct FlowPreview {
         let flow = configured.definition(in: language)
         let (reader, used) = (
             VariableReader(flow: flow, configured: configured, language: language),
-            PromptTemplate.variables(of: flow)
+            configured.variables(of: flow)
         )
         for (name, value) in given {
             guard value.utf8.count <= BodyLimits.variableLength else {

@@ -11,7 +11,7 @@ struct VariableReader {
 
     func read(_ variables: [Variable]) throws(Problem) -> [Variable] {
         let kinds = configured.variableKinds
-        let used = PromptTemplate.variables(of: flow)
+        let used = configured.variables(of: flow)
         for name in used where !variables.contains(where: { $0.name == name && !$0.value.isBlank })
         {
             let form = kinds?[name] == .money ? "; it is money, such as 250 EUR" : ""
