@@ -5,20 +5,20 @@ package enum UnsetValue {
     /// Completes a sentence that starts with the field's name.
     package static let problem = "is the placeholder of an unset variable; send the real value"
 
-    private static let words = ["null", "NULL", "None", "undefined"].map { Array($0.utf8) }
-    private static let templates = [("${", "}"), ("{{", "}}")].map {
-        (Array($0.utf8), Array($1.utf8))
-    }
     /// Fewer zeros can be a real number.
     private static let minZeros = 16
 
     package static func matches(_ text: String) -> Bool {
         let bytes = text.utf8
-        return words.contains { bytes.elementsEqual($0) }
-            || templates.contains {
-                bytes.starts(with: $0) && bytes.suffix($1.count).elementsEqual($1)
-            }
-            || bytes.allSatisfy { $0 == UInt8(ascii: "0") || $0 == UInt8(ascii: "-") }
+        switch bytes.first {
+        case UInt8(ascii: "$"):
+            return bytes.starts(with: "${".utf8) && bytes.last == UInt8(ascii: "}")
+        case UInt8(ascii: "{"):
+            return bytes.starts(with: "{{".utf8) && bytes.suffix(2).elementsEqual("}}".utf8)
+        case UInt8(ascii: "0"), UInt8(ascii: "-"):
+            return bytes.allSatisfy { $0 == UInt8(ascii: "0") || $0 == UInt8(ascii: "-") }
                 && bytes.count { $0 == UInt8(ascii: "0") } >= minZeros
+        default: return text == "null" || text == "NULL" || text == "None" || text == "undefined"
+        }
     }
 }

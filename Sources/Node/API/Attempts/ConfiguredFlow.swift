@@ -20,7 +20,7 @@ package final class ConfiguredFlow: Sendable {
     let variableKinds: [String: VariableKind]?
     let decimalMark: Character?
     /// By definition, so that an open does not parse the prompts.
-    private let promptVariables: [FlowDigest: [String]]
+    private let promptVariables: [(digest: FlowDigest, names: [String])]
 
     package init(_ flow: FlowSettings) {
         definition = flow.definition.withDigest
@@ -30,8 +30,8 @@ package final class ConfiguredFlow: Sendable {
         protections = flow.protections
         variableKinds = flow.variableKinds
         decimalMark = flow.decimalMark
-        promptVariables = ([definition] + translations).reduce(into: [:]) {
-            $0[$1.digest] = PromptTemplate.variables(of: $1)
+        promptVariables = ([definition] + translations).map {
+            ($0.digest, PromptTemplate.variables(of: $0))
         }
     }
 
@@ -44,12 +44,12 @@ package final class ConfiguredFlow: Sendable {
         protections = FlowProtections()
         variableKinds = nil
         decimalMark = nil
-        promptVariables = [definition.digest: PromptTemplate.variables(of: definition)]
+        promptVariables = [(definition.digest, PromptTemplate.variables(of: definition))]
     }
 
     /// The variables that the prompts of one of its definitions speak.
     func variables(of definition: FlowDefinition) -> [String] {
-        promptVariables[definition.digest] ?? []
+        promptVariables.first { $0.digest == definition.digest }?.names ?? []
     }
 
     /// The definition nearest to a language.

@@ -10,8 +10,9 @@ struct VariableReader {
     let language: String?
 
     func read(_ variables: [Variable]) throws(Problem) -> [Variable] {
-        let kinds = configured.variableKinds
         let used = configured.variables(of: flow)
+        if used.isEmpty, variables.isEmpty { return [] }
+        let kinds = configured.variableKinds
         for name in used where !variables.contains(where: { $0.name == name && !$0.value.isBlank })
         {
             let form = kinds?[name] == .money ? "; it is money, such as 250 EUR" : ""
