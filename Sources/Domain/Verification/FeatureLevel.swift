@@ -26,7 +26,7 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     /// Release 0.9: whoever follows the manual is safe.
     static let nine = FeatureLevel(9)
     package static let newest = nine
-    /// The oldest level that a node serves: that of the previous release. Older ones exist only in stored data.
+    /// The oldest level that a node serves, which is the previous release's; older ones exist only in stored data.
     package static let floor = nine
     /// That of every log before its first activation.
     package static let initial = one

@@ -207,7 +207,10 @@ class Check:
         delivered = 0
         while delivered < BACKLOG:
             goal = min(delivered + 500, BACKLOG)
-            wait_until(f"{goal} have arrived", lambda n=goal: BACKLOG - self.owed() >= n)
+            try:
+                wait_until(f"{goal} have arrived", lambda n=goal: BACKLOG - self.owed() >= n)
+            except TimeoutError as error:
+                raise AssertionError(self.status("limited")) from error
             delivered = goal
         seconds = time.monotonic() - begun
         arrivals = self.arrivals("limited")
