@@ -1000,7 +1000,7 @@ paths:
       operationId: replayWebhook
       summary: Requeue the dead letters, or rewind
       description: >-
-        While requests of live calls arrive, all replays together pass over at most 125,000 items a second.
+        While requests of live calls arrive, all replays together pass over at most 670,000 items a second.
       security: [{ bearer: [operate] }]
       parameters: [{ $ref: "#/components/parameters/webhook" }]
       requestBody:

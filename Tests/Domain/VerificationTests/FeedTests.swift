@@ -35,6 +35,36 @@ struct FeedTests {
         }
     }
 
+    @Test("a search of the headers finds what a read of the items finds")
+    func search() {
+        var script = Script.upgraded()
+        script.open(number: 9, expiresIn: 3)
+        script.verify(0..<7)
+        let all = script.machine.allFeedItems
+        #expect(all.count == 8 && all.count { $0.state == .expired } == 1)
+        let feed = script.machine.feed
+        for start in 0..<feed.count {
+            let range = start..<feed.sequences(ofPage: feed.page(of: start)).upperBound
+            for item in all {
+                let found = script.machine.firstFeedSequence(in: range, of: .outcomes) {
+                    $0 == item.header
+                }
+                #expect(found == (range.contains(item.sequence) ? item.sequence : range.upperBound))
+            }
+        }
+    }
+
+    @Test("a search stops at a forgotten item, in a page that is partly or wholly forgotten")
+    func searchAtForgottenItem() {
+        var script = Script.upgraded()
+        script.verify(0..<8)
+        script.keep(details: 1, outcomes: 3)
+        let found = [0..<3, 3..<6, 4..<6].map { (range: Range<UInt64>) in
+            script.machine.firstFeedSequence(in: range, of: .outcomes) { _ in false }
+        }
+        #expect(found == [0, 3, 6])
+    }
+
     @Test("it starts at activation, and an attempt of level 1 has no commitment")
     func activation() {
         var script = Script(level: .one)

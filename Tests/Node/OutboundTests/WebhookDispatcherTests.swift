@@ -19,8 +19,12 @@ struct WebhookDispatcherTests {
         private(set) var mostInFlight = 0
         private var pending: [(at: Instant, node: Int, id: UInt64, WebhookDispatcher.Outcome)] = []
 
-        init(schedule: [UInt32] = [2, 10], maxInFlight: Int = 32) throws {
-            cluster = try Cluster.withFeed(isPaged: false)
+        init(
+            schedule: [UInt32] = [2, 10],
+            maxInFlight: Int = 32,
+            retention: RetentionSettings? = nil
+        ) throws {
+            cluster = try Cluster.withFeed(isPaged: false, retention: retention)
             dispatchers = (0..<3).map { _ in
                 WebhookDispatcher(
                     name: "crm",
@@ -128,7 +132,29 @@ struct WebhookDispatcherTests {
         #expect(rig.run(seconds: 0.001, stepMilliseconds: 1) == [0])
         try rig.cluster.decide(601..<602, isVerified: false)
         #expect(rig.run(seconds: 0.002, stepMilliseconds: 1) == [])
-        #expect(rig.run(seconds: 0.1, stepMilliseconds: 1) == [600])
+        #expect(rig.run(seconds: 0.001, stepMilliseconds: 1) == [600])
+    }
+
+    @Test("each wanted item between unwanted ones is sent once", arguments: [1, 32])
+    func mixedItems(maxInFlight: Int) throws {
+        let rig = try Rig(maxInFlight: maxInFlight)
+        let wanted: [UInt64] = [1, 2, 3, 8, 15, 17, 19]
+        for number in 0..<20 {
+            try rig.cluster.decide(number..<number + 1, isVerified: wanted.contains(UInt64(number)))
+        }
+        #expect(rig.run(seconds: 5) == wanted)
+        #expect(rig.committed?.cursor == 20 && rig.committed?.skipped == 0)
+    }
+
+    @Test("items that are forgotten count as skipped, also right after an unwanted one")
+    func forgottenAfterUnwanted() throws {
+        let rig = try Rig(retention: RetentionSettings(retentionSeconds: 5, forgetAfterSeconds: 5))
+        try rig.cluster.decide(0..<1, isVerified: false)
+        #expect(rig.run(seconds: 0.1) == [])
+        try rig.cluster.decide(1..<9, isVerified: false, pause: .seconds(1))
+        try rig.cluster.decide(9..<10, pause: .seconds(1))
+        #expect(rig.run(seconds: 2) == [9])
+        #expect(rig.committed?.cursor == 10 && rig.committed?.skipped == 4)
     }
 
     enum RateLimit: CaseIterable { case perSecond, perSecondWithRetryAfter, withoutBursts }

@@ -65,7 +65,7 @@ package struct Feed: Sendable {
     }
 
     /// Where an item begins in the unfinished page; `nil` if its page is full.
-    fileprivate func tailOffset(of sequence: UInt64) -> Int? {
+    func tailOffset(of sequence: UInt64) -> Int? {
         page(of: sequence) == fullPages ? tailOffsets[Int(sequence % pageSize)] : nil
     }
 

@@ -5,7 +5,7 @@ struct ReplayPace {
     /// Bounds a turn in which the history has only items that the webhook does not want; new items come on top.
     private static let oldItemsPerStep: UInt64 = 256
     /// The pace of all replays together.
-    private static let timePerOldItem = Duration.microseconds(8)
+    private static let timePerOldItem = Duration.nanoseconds(1500)
     /// After so long without an open or a callback, a replay runs at full speed.
     private static let quietTime = Duration.milliseconds(250)
 

@@ -33,7 +33,7 @@ struct WebhookBacklog {
         guard next < feed.count else { return }
         let end = feed.sequences(ofPage: feed.page(of: next)).upperBound
         guard let items = pages.items(in: next..<end, &replica, at: now) else { return }
-        found += items.filter(filter.allows)
+        found += items.filter { filter.allows($0.header) }
         scanned = state.cursor..<end
     }
 }

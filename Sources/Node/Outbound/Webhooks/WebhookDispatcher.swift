@@ -107,6 +107,8 @@ package struct WebhookDispatcher {
         var probeAt: Instant?
         var isGone = false
         var replay = ReplayPace()
+        /// Set from an unwanted item on, until a search of the headers has found a wanted one.
+        var isPassingOver = false
         /// By which the waiting items were last judged.
         var routing: WebhookRouting?
 
@@ -378,7 +380,7 @@ package struct WebhookDispatcher {
                 let items = pages.items(in: retry.sequence..<retry.sequence + 1, &replica, at: now)
             else { return }
             // The endpoint may have lost the item's flow since its first try.
-            switch items.first.map({ routing.choice(for: $0, settled: session.settled) }) {
+            switch items.first.map({ routing.choice(for: $0.header, settled: session.settled) }) {
             case .send: deliveries.append(begin(items[0], isRetry: true, &session))
             case .deadLetter where session.hasRoomForDeadLetter:
                 dropped.insert(retry.sequence)
@@ -406,7 +408,6 @@ package struct WebhookDispatcher {
         guard session.next < end, let routing = session.routing else { return }
         let feed = replica.machine.feed(stream)
         var waiting = session.state.waitingCount
-        var hasPassedOver = false
         while session.next < end, !session.state.isCursorStopped {
             var capacity = session.allowance
             if let probeAt = session.probeAt,
@@ -417,10 +418,17 @@ package struct WebhookDispatcher {
             }
             guard capacity > 0 else { return }
             let page = feed.sequences(ofPage: feed.page(of: session.next))
-            // Each read decodes its page from the start, so a webhook that passes over items reads further.
-            let range = page.clamped(to: session.next..<end).prefix(
-                hasPassedOver ? page.count : capacity
-            )
+            let rest = page.clamped(to: session.next..<end)
+            if session.isPassingOver {
+                let wanted = pages.firstSequence(in: rest, &replica, at: now) {
+                    routing.choice(for: $0, settled: session.settled) != .passOver
+                }
+                guard let wanted else { return }
+                session.next = wanted
+                session.isPassingOver = wanted == rest.upperBound
+                continue
+            }
+            let range = rest.prefix(capacity)
             guard let items = pages.items(in: range, &replica, at: now) else { return }
             for item in items {
                 guard capacity > 0, !session.state.isCursorStopped else { return }
@@ -432,7 +440,7 @@ package struct WebhookDispatcher {
                 {
                     continue
                 }
-                switch routing.choice(for: item, settled: session.settled) {
+                switch routing.choice(for: item.header, settled: session.settled) {
                 case .send:
                     deliveries.append(begin(item, isRetry: false, &session))
                     capacity -= 1
@@ -444,7 +452,7 @@ package struct WebhookDispatcher {
                 case .awaitReload, .awaitAnnouncement, .deadLetter:
                     session.schedule(item.sequence, at: WebhookState.Retry.never.milliseconds)
                     waiting += 1
-                case .passOver: hasPassedOver = true
+                case .passOver: session.isPassingOver = true
                 }
             }
             session.state.skipped += range.upperBound - session.next

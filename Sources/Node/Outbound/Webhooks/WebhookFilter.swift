@@ -5,7 +5,9 @@ struct WebhookFilter: Equatable {
     let states: Set<AttemptState>
     let flows: FlowFilter
 
-    func allows(_ item: FeedItem) -> Bool { flows.allows(item.flow) && allowsState(of: item) }
+    func allows(_ item: FeedItemHeader) -> Bool { flows.allows(item.flow) && allowsState(of: item) }
 
-    func allowsState(of item: FeedItem) -> Bool { item.alert != nil || states.contains(item.state) }
+    func allowsState(of item: FeedItemHeader) -> Bool {
+        item.isAlert || states.contains(item.state)
+    }
 }

@@ -43,7 +43,7 @@ struct WebhookRouting: Equatable {
         silentMember = peers.first { $0.isSilentAboutWebhooks(at: now) }?.node
     }
 
-    func choice(for item: FeedItem, settled: SettledItems) -> Choice {
+    func choice(for item: FeedItemHeader, settled: SettledItems) -> Choice {
         if filter.allows(item) { return .send }
         if filter.flows.allows(item.flow) || definedFlows.contains(item.flow) { return .passOver }
         if announcedFlows.contains(where: { $0.allows(item.flow) }) { return .awaitReload }
