@@ -49,6 +49,9 @@ class Memo:
     def must_hold(self) -> bool:
         return self.waits or self.event == "digits" and not self.polls_first
 
+    def has_expired(self) -> bool:
+        return time.time() - self.started >= EXPIRES_IN_SECONDS
+
     def output(self, result: str, code: str = "", drawn: str = "") -> dict[str, str]:
         memo = ("hold " if self.must_hold() else "free ") + json.dumps(asdict(self))
         return {"result": result, "memo": memo, "code": ", ".join(code), "drawn": ", ".join(drawn)}
@@ -104,7 +107,9 @@ def handler(event: dict[str, Any], _context: object) -> dict[str, str]:
     memo.failing_since = None
     if memo.polls_first:
         memo.polls_first, memo.visit = False, answer["index"]
-        if memo.failures > 1 and answer["state"] != "open":
+        # One key may report fraud, which counts after the decision too.
+        may_report = memo.event == "digits" and len(digits) == 1 and not memo.has_expired()
+        if memo.failures > 1 and answer["state"] != "open" and not may_report:
             memo.event = "poll"
         return memo.output("again")
     memo.failures = 0
@@ -121,7 +126,7 @@ def recover(status: int, memo: Memo) -> dict[str, str]:
         memo.failures, memo.polls_first = memo.failures + 1, True
         return memo.output("hold")
     if memo.waits:
-        gives_up = time.time() - memo.started >= EXPIRES_IN_SECONDS
+        gives_up = memo.has_expired()
     else:
         gives_up = status < 500 or time.time() - memo.failing_since >= PATIENCE_SECONDS
     return memo.output("unavailable" if gives_up else "hold")

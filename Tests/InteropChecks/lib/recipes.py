@@ -47,6 +47,7 @@ class Call:
         self.caller = Caller(f"{recipe.__name__}-{name}", entries, expires_in=fields.get("expires_in", 600))
         self.fields = fields if "flow" in fields else {"flow": "login", "challenge": {"digits": CODE}} | fields
         self.results: Future[list[str]] = Future()
+        self.reports_fraud = False
 
     def open(self) -> "Call":
         self.caller.url_token = api(self.cluster, "PUT", self.caller.attempt, self.fields)["url_token"]
@@ -82,6 +83,8 @@ class Call:
     def check(self) -> None:
         found = (self.results.result(120), self.state())
         assert found == self.expected and not self.caller.entries, (self.caller, found, self.expected)
+        if self.reports_fraud:
+            assert api(self.cluster, "GET", self.caller.attempt).get("fraud_reported_at"), self.caller
         print(f"{self.caller.attempt}:", *found[0], flush=True)
 
 
@@ -138,6 +141,24 @@ def outage(cluster: Cluster, recipes: list[Recipe]) -> None:
         each.check()
 
 
+def lost_fraud_keys(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
+    """Starts calls whose polls work, while the network loses the fraud key."""
+
+    def call(name: str, rounds: int, **fields: Any) -> Call:
+        each = Call(cluster, recipe, name, ["9"], flow="full", challenge={"digits": CODE}, **fields).open()
+        losses[each.caller.attempt] = rounds * len(origins(cluster))
+        return each
+
+    yield call("report-lost-at-first", 20).start("refused", "rejected")
+    ending = "refused" if recipe in (connect, dialplan) else "unavailable"
+    yield call("report-lost-for-ever", 1000, expires_in=10).start(ending, "expired")
+    # A report still locks the subject after a thief has verified.
+    late = call("report-overtaken", 5)
+    late.caller.before_entry = lambda: late.report("outcome", outcome="verified", call="thief")
+    late.reports_fraud = True
+    yield late.start("handled", "verified")
+
+
 def endings(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
     """Starts the calls of a cluster that has a majority."""
 
@@ -182,8 +203,8 @@ def endings(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
     refused = call("mismatched", [CODE, CODE])
     refused.caller.before_entry = lambda: refused.report("digits", call=refused.caller.call, sequence=1, digits=WRONG)
     yield refused.start("verified", "verified")
-    # The attempt has no room for another call, so `answered` gets 429.
-    crowded = call("crowded", [CODE])
+    # The attempt has no room for another call, so `answered` and the agent key get 429.
+    crowded = call("crowded", ["0", CODE], **helped)
     for number in range(32):
         crowded.report("ringing", call=f"other-{number}")
     yield crowded.start("verified", "verified")
@@ -194,10 +215,11 @@ def endings(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
     yield quiet.start("agent", "open")
     if recipe in (connect, dialplan):
         # These recipes can tell a failure from a refusal, so they repeat digits for as long as those can count.
-        flaky, lost = call("lost-at-first", ["9"], **full), call("lost-for-ever", [CODE], expires_in=10)
-        losses.update({flaky.caller.attempt: 20 * len(origins(cluster)), lost.caller.attempt: 1000})
-        yield flaky.start("refused", "rejected")
+        lost = call("lost-for-ever", [CODE], expires_in=10)
+        losses[lost.caller.attempt] = 1000
         yield lost.start("refused", "expired")
+    if recipe is not asterisk.asterisk:
+        yield from lost_fraud_keys(cluster, recipe)
 
     def type_code() -> None:
         if listener.caller.heard:
@@ -267,10 +289,14 @@ def main() -> None:
         call_across_nodes(cluster)
         outage(cluster, recipes)
         cluster.stop(1, signal.SIGKILL)
+
+        def check_endings(recipe: Recipe) -> None:
+            for call in list(endings(cluster, recipe)):
+                call.check()
+
+        # No recipe waits for another's slow calls, because an attempt stays open only briefly after a hang-up.
         with ThreadPoolExecutor(len(recipes)) as pool:
-            for calls in pool.map(lambda recipe: list(endings(cluster, recipe)), recipes):
-                for call in calls:
-                    call.check()
+            list(pool.map(check_endings, recipes))
 
 
 if __name__ == "__main__":
