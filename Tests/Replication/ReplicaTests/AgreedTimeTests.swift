@@ -185,6 +185,36 @@ struct AgreedTimeTests {
         #expect(abs(correction + Int64(Self.year)) < 100)
     }
 
+    @Test(
+        "blames only a wrong clock after pongs have waited through a short pause",
+        arguments: [0, 10_000] as [UInt64]
+    )
+    func shortPause(skew: UInt64) throws {
+        let cluster = try Cluster()
+        cluster.members[0].skew = skew
+        try cluster.elect(0)
+        var waiting: [Int: PeerMessage] = [:]
+        cluster.intercept = { from, to, message in
+            guard to == 0, case .pong = message else { return message }
+            waiting[from] = message
+            return nil
+        }
+        cluster.run(for: .seconds(1))
+        cluster.members[0].process?.busyUntil = cluster.now.advanced(by: .seconds(3))
+        cluster.run(for: .seconds(3))
+        for from in 1...2 {
+            let pong = try #require(waiting[from])
+            cluster.with(0) { $0.received(pong, from: NodeID(UInt32(from + 1)), at: cluster.now) }
+        }
+        cluster.run(for: .milliseconds(200))
+        let correction = try #require(cluster.look(0) { $0.clockCorrection })
+        #expect(skew > 0 ? correction < 0 : correction == 0, "\(correction) ms")
+        let isDoubted = cluster.notices.contains {
+            if case .clockDoubted = $0.notice { true } else { false }
+        }
+        #expect(isDoubted == (skew > 0))
+    }
+
     @Test("is not taken from a clock that is behind while one that would tell is still to come")
     func third() throws {
         let cluster = try Cluster()

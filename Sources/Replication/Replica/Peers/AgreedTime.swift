@@ -122,6 +122,13 @@ struct KnownClocks: Sequence, IteratorProtocol {
         (self.own, self.peers, self.now) = (own.milliseconds, peers, now)
     }
 
+    /// What each clock shows if its pong was under way for the whole round trip.
+    var upperBounds: [UInt64] {
+        peers.filter(\.isVoter).compactMap(\.clock).map {
+            UInt64(clamping: UInt128(estimate($0)) + UInt128($0.roundTrip))
+        }
+    }
+
     /// The earliest time that a majority's clocks have certainly not passed; `nil` without their recent readings.
     func ceiling(voters: Int) -> UInt64? {
         let recent = peers.filter(\.isVoter).compactMap(\.clock)

@@ -72,12 +72,18 @@ extension ReplicaNode {
     }
 
     private func clockCorrection(beyond tolerance: UInt64) -> Int64 {
-        AgreedTime.correction(
-            own: lastWall.milliseconds,
-            voters: raft.membership.voters.count,
-            clocks: knownClocks,
-            tolerance: tolerance
-        )
+        func correction(by clocks: some Sequence<UInt64>) -> Int64 {
+            AgreedTime.correction(
+                own: lastWall.milliseconds,
+                voters: raft.membership.voters.count,
+                clocks: clocks,
+                tolerance: tolerance
+            )
+        }
+        let estimate = correction(by: knownClocks)
+        // A delayed pong shows an old time, so only upper bounds prove that this clock is ahead.
+        if estimate < 0, correction(by: knownClocks.upperBounds) >= 0 { return 0 }
+        return estimate
     }
 
     mutating func keepTime(at now: Instant) {
