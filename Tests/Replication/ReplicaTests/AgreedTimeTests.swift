@@ -215,6 +215,26 @@ struct AgreedTimeTests {
         #expect(isDoubted == (skew > 0))
     }
 
+    @Test("keeps correcting a wrong clock when a pong is slow")
+    func slowPong() throws {
+        let cluster = try Cluster()
+        cluster.members[0].skew = 2000
+        try cluster.elect(0)
+        cluster.run(for: .seconds(1))
+        var waiting: PeerMessage?
+        cluster.intercept = { from, to, message in
+            guard from == 1, to == 0, case .pong = message else { return message }
+            waiting = waiting ?? message
+            return nil
+        }
+        cluster.run(for: .milliseconds(1900))
+        let pong = try #require(waiting)
+        cluster.with(0) { $0.received(pong, from: NodeID(2), at: cluster.now) }
+        cluster.run(for: .milliseconds(200))
+        #expect(try abs(#require(cluster.look(0) { $0.clockCorrection }) + 2000) < 100)
+        #expect(!cluster.notices.contains { $0.notice == .clockAgrees })
+    }
+
     @Test("is not taken from a clock that is behind while one that would tell is still to come")
     func third() throws {
         let cluster = try Cluster()

@@ -81,9 +81,9 @@ extension ReplicaNode {
             )
         }
         let estimate = correction(by: knownClocks)
+        guard estimate < 0, !clock.isDoubted else { return estimate }
         // A delayed pong shows an old time, so only upper bounds prove that this clock is ahead.
-        if estimate < 0, correction(by: knownClocks.upperBounds) >= 0 { return 0 }
-        return estimate
+        return correction(by: knownClocks.upperBounds) < 0 ? estimate : 0
     }
 
     mutating func keepTime(at now: Instant) {
