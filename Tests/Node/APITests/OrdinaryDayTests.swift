@@ -5,7 +5,7 @@ import Testing
 /// Seeds that have found a bug.
 private let pinnedSeeds: [UInt64] = [
     22, 13_500_764, 14_300_072, 14_400_005, 14_400_039, 14_900_043, 15_400_007, 15_400_122,
-    15_800_006, 15_900_111, 16_120_137,
+    15_800_006, 15_900_111, 16_120_137, 16_120_329,
 ]
 /// So many play every incident in every setting.
 private let usualRuns: UInt64 = 21

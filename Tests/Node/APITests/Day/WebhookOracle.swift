@@ -18,6 +18,13 @@ final class WebhookOracle {
             if loaded[leader]?.flows.contains(flow) == true { return false }
             return loaded.values.contains { $0.sends(flow, to: team) } ? nil : false
         }
+
+        /// Whether the leader lacks the new flow and no node lists it any more, as if it had been taken back.
+        var leaderMissesUnlistedFlow: Bool {
+            loaded[leader]?.flows.contains(.fresh) == false
+                && loaded.values.contains { $0.flows.contains(.fresh) }
+                && sends(.fresh, to: .bank) == false
+        }
     }
 
     /// Covers an election or a pause, and the first retry.
@@ -41,6 +48,9 @@ final class WebhookOracle {
                     arrivals[team, default: [:]][attempt] = day.agenda.now
                 }
             }
+        }
+        day.findings.allow(["webhook_dead_letters"]) { [unowned self] _ in
+            periods.contains(where: \.leaderMissesUnlistedFlow)
         }
         followLeader()
         day.agenda.every(0.25) { [unowned self] in followLeader() }
@@ -84,16 +94,18 @@ final class WebhookOracle {
         }
     }
 
-    /// Only the bank lists the flow that may be retired, and no other outcome may become a dead letter.
+    /// Only the bank lists the flows that a leader may lack, and no other outcome may become a dead letter.
     func judgeDeadLetters(_ outcomes: [String: [Backend.Item]]) throws {
         struct Status: Decodable {
             struct Webhook: Decodable { let name: String, dead_letter_sequences: [Int] }
             let webhooks: [Webhook]
         }
-        let retired = outcomes.values.joined().filter { $0.flow == DayFlow.legacy.rawValue }
+        let flows: [DayFlow] =
+            periods.contains(where: \.leaderMissesUnlistedFlow) ? [.legacy, .fresh] : [.legacy]
+        let unknown = outcomes.values.joined().filter { flows.map(\.rawValue).contains($0.flow) }
         let status: Status = try day.cluster.decode(day.cluster.get("/v1/webhooks", at: 1))
         for webhook in status.webhooks {
-            let allowed = webhook.name == Team.bank.rawValue ? retired.map(\.sequence) : []
+            let allowed = webhook.name == Team.bank.rawValue ? unknown.map(\.sequence) : []
             let isExpected = webhook.dead_letter_sequences.allSatisfy(allowed.contains)
             day.expect(isExpected, .webhookDelivers, "\(webhook)")
         }
