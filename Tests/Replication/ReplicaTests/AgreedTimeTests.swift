@@ -215,6 +215,18 @@ struct AgreedTimeTests {
         #expect(isDoubted == (skew > 0))
     }
 
+    @Test("blames a clock that is slightly ahead on a slow link")
+    func slowLink() throws {
+        let cluster = try Cluster()
+        try cluster.elect(0)
+        cluster.latency = .milliseconds(500)
+        cluster.run(for: .seconds(10))
+        #expect(cluster.look(0) { $0.clockCorrection } == 0)
+        cluster.members[0].skew = 1300
+        cluster.run(for: .seconds(2))
+        #expect(try #require(cluster.look(0) { $0.clockCorrection }) <= -1300)
+    }
+
     @Test("keeps correcting a wrong clock when a pong is slow")
     func slowPong() throws {
         let cluster = try Cluster()

@@ -50,6 +50,9 @@ struct LogClock {
         return hasGap(at: now)
     }
 
+    /// Whether the peers' readings may still come from pongs that waited through a gap.
+    var hasJustResumed: Bool { runningAt < resumedAt.advanced(by: Self.longestPong) }
+
     /// A pong that waited in its socket through a long gap shows an old time.
     func trustsPong(toPingAt sentAt: Instant) -> Bool {
         resumedAt <= sentAt.advanced(by: Self.longestPong)

@@ -81,8 +81,8 @@ extension ReplicaNode {
             )
         }
         let estimate = correction(by: knownClocks)
-        guard estimate < 0, !clock.isDoubted else { return estimate }
-        // A delayed pong shows an old time, so only upper bounds prove that this clock is ahead.
+        guard estimate < 0, !clock.isDoubted, clock.hasJustResumed else { return estimate }
+        // A pong that waited through a pause shows an old time, so only upper bounds prove that this clock is ahead.
         return correction(by: knownClocks.upperBounds) < 0 ? estimate : 0
     }
 
