@@ -191,6 +191,28 @@ extension ClusterTests {
             }
         }
 
+        @Test("a reload ends a handshake with the old files, but not a dial that has not connected")
+        func reloadWhileDialling() throws {
+            try withCluster(starts: false) { cluster in
+                let unreachable = try StalledPort(cluster.peerPort(2), backlog: 0)
+                let filler = try Connection(port: cluster.peerPort(2))
+                let silent = try StalledPort(cluster.peerPort(3), backlog: 100)
+                defer { withExtendedLifetime((unreachable, filler, silent)) {} }
+                func isClosedByReload(_ peer: Int) throws -> Bool {
+                    try cluster.log(1).split(separator: "\n").contains {
+                        $0.contains("peer=\(peer) ") && $0.contains("peer_tls has changed")
+                    }
+                }
+                try cluster.start(1)
+                try cluster.awaitLog("message=started", at: 1)
+                try eventually("a reload meets a handshake") {
+                    try reload(cluster, 1, until: "peer_tls=require")
+                    return try isClosedByReload(3)
+                }
+                #expect(try !isClosedByReload(2))
+            }
+        }
+
         @Test("SIGHUP takes a new certificate, and keeps the old one if the new one is bad")
         func renewal() throws {
             try withCluster(nodes: 1, starts: false, https: true) { cluster in

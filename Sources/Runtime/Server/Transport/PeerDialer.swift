@@ -103,6 +103,8 @@ final class PeerDialer {
 
     func closeLinksThatTLSRefuses(because reason: String) {
         for link in links {
+            // TLS starts once TCP has connected, with the settings of that time.
+            if case .connecting = link.state { continue }
             guard let stream = link.stream else { continue }
             if !tls.stillAllows(stream.tls, with: link.peer, isOutbound: true) {
                 fail(link, reason)

@@ -192,7 +192,7 @@ final class PortReservation {
         bound(to: port, reusing: true).map(close) != nil
     }
 
-    private static func bound(to port: Int, reusing: Bool) -> Int32? {
+    fileprivate static func bound(to port: Int, reusing: Bool) -> Int32? {
         let number = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         guard number >= 0 else { return nil }
         var option: Int32 = reusing ? 1 : 0
@@ -207,4 +207,18 @@ final class PortReservation {
         close(number)
         return nil
     }
+}
+
+/// A port that never accepts: the kernel completes `backlog + 1` connections and ignores later ones.
+final class StalledPort {
+    private let descriptor: Int32
+
+    init(_ port: UInt16, backlog: Int32) throws {
+        guard let descriptor = PortReservation.bound(to: Int(port), reusing: true),
+            listen(descriptor, backlog) == 0
+        else { throw Connection.Failure(description: "cannot listen at port \(port)") }
+        self.descriptor = descriptor
+    }
+
+    deinit { close(descriptor) }
 }
