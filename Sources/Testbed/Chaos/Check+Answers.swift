@@ -54,11 +54,11 @@ extension Check {
         return check
     }
 
-    static func answeredOnce(_ history: History, _ places: [[Int]]) -> Check {
+    static func answeredOnce(_ history: History, _ places: [[Int]], _ facts: RunFacts) -> Check {
         var check = Check(
             "a key is taken once",
             "a callback counts once, and its retries are answered \"repeated\"; after the outcome, "
-                + "each node may answer \"late\" once"
+                + "each node may answer \"late\" once, and again after a restart"
         )
         for of in places {
             var first: [Int: Exchange] = [:]
@@ -74,6 +74,9 @@ extension Check {
                 // it is late knows all that was taken before.
                 let isLate = disposition == .late || disposition == .contradicted
                 let taking = Taking(post: post, node: exchange.node)
+                if let earlier = late[taking], mayHaveForgotten(earlier, before: exchange, facts) {
+                    late[taking] = nil
+                }
                 let known = isLate ? decided[post] ?? late[taking] : first[post]
                 if first[post] == nil { first[post] = exchange }
                 if isLate { late[taking] = exchange } else { decided[post] = exchange }
@@ -89,6 +92,16 @@ extension Check {
             }
         }
         return check
+    }
+
+    /// A restarted node serves before it has applied all that it had; by the final replay it has caught up.
+    private static func mayHaveForgotten(
+        _ earlier: Exchange,
+        before later: Exchange,
+        _ facts: RunFacts
+    ) -> Bool {
+        let starts = facts.starts[later.node] ?? []
+        return !later.isReplay && starts.contains { earlier.invoked < $0 && $0 < later.returned }
     }
 
     static func oneCallGetsThrough(_ history: History, _ places: [[Int]]) -> Check {

@@ -47,6 +47,8 @@ package struct RunFacts: Sendable {
     /// Why a target with the true time would refuse a new proof.
     package var proofProblem: String?
     package var faults: [InjectedFault] = []
+    /// When each node was started, in nanoseconds since the run began.
+    package var starts: [Int: [UInt64]] = [:]
 
     package init() {}
 }
@@ -73,7 +75,7 @@ package struct Judgement: Sendable {
         let places = history.byAttempt()
         checks = [
             Check.sameAnswer(history, places),
-            Check.answeredOnce(history, places),
+            Check.answeredOnce(history, places, facts),
             Check.rightAnswers(history),
             Check.oneTerminalState(history, places, views),
             Check.oneCallGetsThrough(history, places),

@@ -41,6 +41,8 @@ final class ChaosNodes {
     /// The library that stands between a node and the C library.
     private var preload: String?
     private(set) var unexpectedEnds: [String] = []
+    /// When each node was started, by its number in the cluster.
+    private(set) var starts: [Int: [UInt64]] = [:]
     private let loop: HarnessLoop
 
     init(_ loop: HarnessLoop, _ cluster: RelayedCluster) throws(CommandFailure) {
@@ -129,6 +131,7 @@ final class ChaosNodes {
         let environment = preload.map {
             ["LD_PRELOAD=\($0)", "VERDICT_FAULTS=\(node.faults.path)"]
         }
+        starts[cluster.number(in: node.number), default: []].append(loop.now)
         try cluster.start(node.number, environment: environment ?? [])
     }
 

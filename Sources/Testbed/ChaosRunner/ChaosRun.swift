@@ -282,6 +282,7 @@ final class ChaosRun: HarnessRun {
         let observed = try outcomes.finish(in: self, seconds: settings.recovery)
         try sweep.readDecided(in: observed.feeds[0], until: isOver)
         facts.unread += sweep.unread
+        facts.starts = nodes.starts
         facts.unexpectedEnds = nodes.unexpectedEnds + director.members.unexpectedEnds
         if failure is Aborted { throw Aborted() }
         monitor.end()

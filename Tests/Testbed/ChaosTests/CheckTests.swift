@@ -55,6 +55,27 @@ struct CheckTests {
         #expect(story.checks == ["a key is taken once"])
     }
 
+    @Test(
+        "a node that answers `late` twice, unless it restarted in between and may still be behind",
+        arguments: [
+            (node: 1, start: 65, isReplay: false, passes: true),
+            (node: 1, start: 65, isReplay: true, passes: false),
+            (node: 1, start: 55, isReplay: false, passes: false),
+            (node: 1, start: 75, isReplay: false, passes: false),
+            (node: 2, start: 65, isReplay: false, passes: false),
+        ] as [(Int, UInt64, Bool, Bool)]
+    )
+    func lateTwice(node: Int, start: UInt64, isReplay: Bool, passes: Bool) throws {
+        var story = Story { $0.posts.contains { $0.event == Self.right } }
+        story.facts.starts[node] = [start * 1_000_000]
+        story.posted(Self.right, at: 60, .late, .ended(.rejected))
+        var retry = try #require(story.history.exchanges.last)
+        (retry.invoked, retry.returned) = (70_000_000, 71_000_000)
+        retry.isReplay = isReplay
+        story.history.add(retry)
+        #expect(story.checks.contains("a key is taken once") != passes)
+    }
+
     @Test("a good request that is refused")
     func refused() {
         var story = story()
