@@ -58,7 +58,7 @@ extension Check {
         var check = Check(
             "a key is taken once",
             "a callback counts once, and its retries are answered \"repeated\"; after the outcome, "
-                + "each node may answer \"late\" once, and again after a restart"
+                + "each node may answer \"late\" once, and again just after a restart"
         )
         for of in places {
             var first: [Int: Exchange] = [:]
@@ -74,7 +74,7 @@ extension Check {
                 // it is late knows all that was taken before.
                 let isLate = disposition == .late || disposition == .contradicted
                 let taking = Taking(post: post, node: exchange.node)
-                if let earlier = late[taking], mayHaveForgotten(earlier, before: exchange, facts) {
+                if let earlier = late[taking], isBehind(exchange, after: earlier, history, facts) {
                     late[taking] = nil
                 }
                 let known = isLate ? decided[post] ?? late[taking] : first[post]
@@ -94,14 +94,21 @@ extension Check {
         return check
     }
 
-    /// A restarted node serves before it has applied all that it had; by the final replay it has caught up.
-    private static func mayHaveForgotten(
-        _ earlier: Exchange,
-        before later: Exchange,
+    /// Whether the node restarted between two requests, and may not have applied its log again by the later one.
+    private static func isBehind(
+        _ later: Exchange,
+        after earlier: Exchange,
+        _ history: History,
         _ facts: RunFacts
     ) -> Bool {
-        let starts = facts.starts[later.node] ?? []
-        return !later.isReplay && starts.contains { earlier.invoked < $0 && $0 < later.returned }
+        guard let start = facts.starts[later.node]?.last(where: { $0 < later.returned }),
+            earlier.invoked < start
+        else { return false }
+        // A node answers `accepted` only once it has applied that entry, and so all before it.
+        return !history.exchanges.contains {
+            $0.node == later.node && $0.goodAnswer?.disposition == .accepted
+                && start < $0.invoked && $0.returned < later.invoked
+        }
     }
 
     static func oneCallGetsThrough(_ history: History, _ places: [[Int]]) -> Check {

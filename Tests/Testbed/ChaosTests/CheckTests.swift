@@ -58,21 +58,20 @@ struct CheckTests {
     @Test(
         "a node that answers `late` twice, unless it restarted in between and may still be behind",
         arguments: [
-            (node: 1, start: 65, isReplay: false, passes: true),
-            (node: 1, start: 65, isReplay: true, passes: false),
-            (node: 1, start: 55, isReplay: false, passes: false),
-            (node: 1, start: 75, isReplay: false, passes: false),
-            (node: 2, start: 65, isReplay: false, passes: false),
-        ] as [(Int, UInt64, Bool, Bool)]
+            (node: 1, start: 65, commit: 80, passes: true),
+            (node: 1, start: 65, commit: 62, passes: true),
+            (node: 1, start: 65, commit: 67, passes: false),
+            (node: 1, start: 55, commit: 80, passes: false),
+            (node: 1, start: 75, commit: 80, passes: false),
+            (node: 2, start: 65, commit: 80, passes: false),
+        ] as [(Int, UInt64, UInt64, Bool)]
     )
-    func lateTwice(node: Int, start: UInt64, isReplay: Bool, passes: Bool) throws {
+    func lateTwice(node: Int, start: UInt64, commit: UInt64, passes: Bool) {
         var story = Story { $0.posts.contains { $0.event == Self.right } }
         story.facts.starts[node] = [start * 1_000_000]
+        story.posted(.voice, at: commit, .accepted, .open)
         story.posted(Self.right, at: 60, .late, .ended(.rejected))
-        var retry = try #require(story.history.exchanges.last)
-        (retry.invoked, retry.returned) = (70_000_000, 71_000_000)
-        retry.isReplay = isReplay
-        story.history.add(retry)
+        story.posted(Self.right, at: 70, .late, .ended(.rejected))
         #expect(story.checks.contains("a key is taken once") != passes)
     }
 
