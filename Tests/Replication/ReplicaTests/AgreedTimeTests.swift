@@ -193,6 +193,8 @@ struct AgreedTimeTests {
         let cluster = try Cluster()
         cluster.members[0].skew = skew
         try cluster.elect(0)
+        // Long enough that only the pause, not the start, excuses an old pong.
+        cluster.run(for: .seconds(10))
         var waiting: [Int: PeerMessage] = [:]
         cluster.intercept = { from, to, message in
             guard to == 0, case .pong = message else { return message }
