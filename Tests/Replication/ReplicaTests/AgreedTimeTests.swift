@@ -229,6 +229,28 @@ struct AgreedTimeTests {
         #expect(try #require(cluster.look(0) { $0.clockCorrection }) <= -1300)
     }
 
+    @Test(
+        "blames only a wrong clock on a node that keeps stalling",
+        arguments: [0, 1300] as [UInt64]
+    )
+    func repeatedStalls(skew: UInt64) throws {
+        let cluster = try Cluster()
+        try cluster.elect(1)
+        cluster.latency = .milliseconds(500)
+        cluster.run(for: .seconds(10))
+        cluster.members[0].skew = skew
+        for _ in 0..<5 {
+            cluster.members[0].process?.busyUntil = cluster.now.advanced(by: .milliseconds(2500))
+            cluster.run(for: .milliseconds(4500))
+        }
+        let correction = try #require(cluster.look(0) { $0.clockCorrection })
+        #expect(skew > 0 ? correction <= -1300 : correction == 0, "\(correction) ms")
+        let isDoubted = cluster.notices.contains {
+            if case .clockDoubted = $0.notice { true } else { false }
+        }
+        #expect(isDoubted == (skew > 0))
+    }
+
     @Test("keeps correcting a wrong clock when a pong is slow")
     func slowPong() throws {
         let cluster = try Cluster()

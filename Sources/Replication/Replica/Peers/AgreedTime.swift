@@ -122,10 +122,11 @@ struct KnownClocks: Sequence, IteratorProtocol {
         (self.own, self.peers, self.now) = (own.milliseconds, peers, now)
     }
 
-    /// What each clock shows if its pong was under way for the whole round trip.
-    var upperBounds: [UInt64] {
+    /// The clocks, each plus its round trip if its ping was sent before this node resumed.
+    func allowingForPause(until resumedAt: Instant) -> [UInt64] {
         peers.filter(\.isVoter).compactMap(\.clock).map {
-            UInt64(clamping: UInt128(estimate($0)) + UInt128($0.roundTrip))
+            let spansPause = $0.at.nanoseconds(since: resumedAt) / 1_000_000 < $0.roundTrip
+            return UInt64(clamping: UInt128(estimate($0)) + UInt128(spansPause ? $0.roundTrip : 0))
         }
     }
 

@@ -18,7 +18,8 @@ struct LogClock {
     var isDoubted = false
     private var base: (time: LogTime, target: LogTime, at: Instant)?
     private var runningAt: Instant
-    private var resumedAt: Instant
+    /// When the last gap ended.
+    private(set) var resumedAt: Instant
 
     init(at now: Instant) { (keeper, runningAt, resumedAt) = (CalendarKeeper(at: now), now, now) }
 
@@ -49,9 +50,6 @@ struct LogClock {
         if hasGap(at: now) { resumedAt = now }
         return hasGap(at: now)
     }
-
-    /// Whether the peers' readings may still come from pongs that waited through a gap.
-    var hasJustResumed: Bool { runningAt < resumedAt.advanced(by: Self.longestPong) }
 
     /// A pong that waited in its socket through a long gap shows an old time.
     func trustsPong(toPingAt sentAt: Instant) -> Bool {

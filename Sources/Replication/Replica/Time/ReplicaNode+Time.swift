@@ -81,9 +81,10 @@ extension ReplicaNode {
             )
         }
         let estimate = correction(by: knownClocks)
-        guard estimate < 0, !clock.isDoubted, clock.hasJustResumed else { return estimate }
-        // A pong that waited through a pause shows an old time, so only upper bounds prove that this clock is ahead.
-        return correction(by: knownClocks.upperBounds) < 0 ? estimate : 0
+        guard estimate < 0, !clock.isDoubted else { return estimate }
+        // A pong that waited through a pause shows an old time, which must not make this clock seem ahead.
+        let clocks = knownClocks.allowingForPause(until: clock.resumedAt)
+        return correction(by: clocks) < 0 ? estimate : 0
     }
 
     mutating func keepTime(at now: Instant) {
