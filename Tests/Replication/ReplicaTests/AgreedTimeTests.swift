@@ -187,14 +187,13 @@ struct AgreedTimeTests {
 
     @Test(
         "blames only a wrong clock after pongs have waited through a short pause",
-        arguments: [0, 10_000] as [UInt64]
+        arguments: [(0, 0), (0, 10_000), (2000, 2000)] as [(UInt64, UInt64)]
     )
-    func shortPause(skew: UInt64) throws {
+    func shortPause(skewBefore: UInt64, skew: UInt64) throws {
         let cluster = try Cluster()
-        cluster.members[0].skew = skew
+        cluster.members[0].skew = skewBefore
         try cluster.elect(0)
-        // Long enough that only the pause, not the start, excuses an old pong.
-        cluster.run(for: .seconds(10))
+        cluster.run(for: .seconds(1))
         var waiting: [Int: PeerMessage] = [:]
         cluster.intercept = { from, to, message in
             guard to == 0, case .pong = message else { return message }
@@ -204,6 +203,7 @@ struct AgreedTimeTests {
         cluster.run(for: .seconds(1))
         cluster.members[0].process?.busyUntil = cluster.now.advanced(by: .seconds(3))
         cluster.run(for: .seconds(3))
+        cluster.members[0].skew = skew
         for from in 1...2 {
             let pong = try #require(waiting[from])
             cluster.with(0) { $0.received(pong, from: NodeID(UInt32(from + 1)), at: cluster.now) }
