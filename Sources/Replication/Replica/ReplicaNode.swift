@@ -123,6 +123,7 @@ package struct ReplicaNode: ~Copyable {
         if let known = try MemberRegistry.check(&disk, configuration) {
             configuration.raft.membership = known
         }
+        output.notices += try MemberRegistry.checkVoteRecord(&disk, configuration)
         let foundIntake = try ReplicaNode.recoverIntake(from: &disk, configuration, at: now)
         output.notices += foundIntake.notices
         var intake = foundIntake.intake

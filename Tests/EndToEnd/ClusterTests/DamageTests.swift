@@ -255,6 +255,43 @@ extension ClusterTests {
             }
         }
 
+        @Test("a node with an older log and without its vote record gives no second outcome")
+        func outdatedWithoutPromise() throws {
+            try withCluster { cluster in
+                try #require(try cluster.open("va_1", at: 1).status == 201)
+                try awaitDurable(cluster)
+                let files = NodeFiles(cluster, 2)
+                let older = try files.read(1)
+                cluster.kill(3)
+                try eventually("va_1 is cancelled") {
+                    try cluster.report("va_1", #"{"event":"cancel"}"#).status == 200
+                }
+                for node in [1, 2] { cluster.kill(node) }
+                try files.change(1) { $0 = older }
+                try FileManager.default.removeItem(atPath: files.directory + "/PROMISE")
+                for node in [2, 3] { try cluster.start(node) }
+                try cluster.awaitLog("PROMISE is missing or corrupt", at: 2)
+                try cluster.awaitCondition("excluded", at: 2)
+                let digits = #"{"event":"digits","call":"c","sequence":1,"digits":"482913"}"#
+                let target = "/v1/attempts/va_1/callbacks?hold_ms=500"
+                let token = cluster.document.tokens.ingest
+                #expect(
+                    try cluster.send("POST", target, at: 3, token: token, body: digits).status
+                        == 503
+                )
+
+                try cluster.start(1)
+                try eventually("node 2 is readmitted") {
+                    try cluster.command("readmit", "2", "--cluster", cluster.clusterFile).status
+                        == 0
+                }
+                try cluster.awaitReady()
+                for node in cluster.numbers {
+                    #expect(try cluster.attempt("va_1", at: node).state == "cancelled")
+                }
+            }
+        }
+
         @Test("a node alone in its cluster refuses a damaged log and changes nothing")
         func alone() throws {
             try withCluster(nodes: 1) { cluster in

@@ -122,6 +122,19 @@ extension DirectoryIdentity {
         for at in members.indices { members[at].promisedEntry = .zero }
     }
 
+    /// Stops being the directory that the cluster counts on, and goes on under the given ID.
+    package mutating func leaveCluster(as newID: DirectoryID) {
+        if newID != directory { copiedFrom = directory }
+        directory = newID
+        if isFormed { wasFormed = true }
+        isFormed = false
+        foundedAfter = nil
+        repairingThrough = nil
+        let nodes = members.map(\.node)
+        members = [MemberRecord(node: node, directory: newID, admittedAt: .zero)]
+        expect(nodes)
+    }
+
     /// Makes the list that of these nodes, in order of their numbers.
     package mutating func expect(_ nodes: [NodeID]) {
         members = nodes.map { self[member: $0] ?? .unmet($0) }

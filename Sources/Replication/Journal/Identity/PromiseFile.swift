@@ -152,6 +152,7 @@ extension Promise {
 /// What was found of `PROMISE` when the log was recovered.
 struct PromiseReading {
     var fileExists = false
+    var hasFullSize = false
     /// The newest promise of which a copy is whole.
     var newest: Promise?
     /// A newer one may have been there once.
@@ -178,6 +179,7 @@ struct PromiseReading {
             bytes = found.bytes
             renewal = Self.renewal(of: bytes, unreadable: found.unreadable)
         } catch { throw .disk(error) }
+        hasFullSize = bytes.count == Promise.size
         var copies: [Promise] = []
         var wholePlaces = 0
         for slot in 0..<2 as Range<UInt64> {

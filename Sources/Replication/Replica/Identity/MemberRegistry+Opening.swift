@@ -24,6 +24,22 @@ extension MemberRegistry {
         return configuration.raft.membership.promoting(founder: configuration.raft.node)
     }
 
+    /// Gives the directory a new identity if it has lost its vote record; see `VoteRecordLoss`.
+    ///
+    /// A sole voter keeps its identity: no election can go against it, and no majority could readmit it.
+    static func checkVoteRecord(
+        _ disk: inout some Disk,
+        _ configuration: ReplicaConfiguration
+    ) throws(JournalError) -> [Notice] {
+        guard let fresh = configuration.identity?.fresh, !configuration.isAlone else { return [] }
+        let isLost = try VoteRecordLoss.replaceIdentityIfLost(
+            on: &disk,
+            configuration: configuration.journal,
+            fresh: fresh
+        )
+        return isLost ? [.identity(.voteRecordLost)] : []
+    }
+
     /// Opens the directory's identity for this process, with what there is to say of it.
     static func open(
         on disk: inout some Disk,

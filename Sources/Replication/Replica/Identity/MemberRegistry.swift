@@ -204,17 +204,7 @@ final class MemberRegistry {
 
     /// This directory is not, or not any more, the one that the cluster counts on.
     private func leaveCluster(as directory: DirectoryID) {
-        if directory != identity.directory { file.identity.copiedFrom = identity.directory }
-        file.identity.directory = directory
-        if identity.isFormed { file.identity.wasFormed = true }
-        file.identity.isFormed = false
-        file.identity.foundedAfter = nil
-        file.identity.repairingThrough = nil
-        let members = members
-        file.identity.members = [
-            MemberRecord(node: node, directory: directory, admittedAt: .zero)
-        ]
-        file.identity.expect(members)
+        file.identity.leaveCluster(as: directory)
         writer.schedule()
     }
 

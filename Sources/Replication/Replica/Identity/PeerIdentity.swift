@@ -124,7 +124,7 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
         case .otherDirectory(let node, let found, let known):
             """
             node \(node.number) comes with data directory \(found), but the cluster counts on \
-            \(known): its directory was emptied or is a copy; put the right one back, or let it in \
+            \(known): its directory was emptied, is a copy, or has lost its file PROMISE; put the right one back, or let it in \
             with: verdict readmit \(node.number)
             """
         case .otherCluster(let node):
@@ -157,7 +157,7 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
         case .replaced(let node, let found, let known):
             """
             the cluster counts on data directory \(known?.description ?? "none") of node \
-            \(node.number), and this one is \(found): it was emptied, is a copy, or was replaced; put the right one back, or let \
+            \(node.number), and this one is \(found): it was emptied, is a copy, has lost its file PROMISE, or was replaced; put the right one back, or let \
             it in with: verdict readmit \(node.number)
             """
         case .otherMembers(let node, let found, let known):
@@ -182,7 +182,7 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
             """
         case .cannotFound(let node):
             """
-            the data directory of node \(node.number) is a copy or was replaced, and founds no cluster because the members \
+            the data directory of node \(node.number) is a copy, has lost its file PROMISE or was replaced, and founds no cluster because the members \
             have changed; if the cluster still runs, let it in with: verdict readmit \(node.number); otherwise run \
             verdict recover on the newest copy
             """

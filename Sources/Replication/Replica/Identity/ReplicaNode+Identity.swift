@@ -27,6 +27,8 @@ package enum IdentityNotice: Hashable, Sendable {
     case opened(DirectoryID, DirectoryOrigin, starts: UInt64, copiedFrom: DirectoryID?)
     /// `IDENTITY` was damaged; one of its slots was whole, or it was made anew.
     case damaged(String)
+    /// `PROMISE` was missing or had no intact copy, so the directory has a new identity.
+    case voteRecordLost
     /// All members have met, once and for all.
     case formed
     /// From this entry on, the log continues old data under a new feed origin.

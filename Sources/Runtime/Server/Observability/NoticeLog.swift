@@ -257,6 +257,11 @@ struct NoticeLog {
             opened(directory, origin, starts, copiedFrom)
         case .damaged(let what):
             log.warning("identity", "IDENTITY was corrupt", ["what": .text(what)])
+        case .voteRecordLost:
+            log.warning(
+                "identity",
+                "PROMISE is missing or corrupt, so the log may be outdated; the data directory has a new identity; run verdict readmit"
+            )
         case .membership(let membership, let isCommitted):
             func list(_ nodes: [NodeID]) -> Log.Value {
                 .text(nodes.map { "\($0.number)" }.joined(separator: ","))

@@ -39,12 +39,13 @@ extension World {
         kill(host.number)
         var place: UInt64 = 0
         while place == 0 { place = host.directories.next() }
-        host.disk = copy ?? SimulatedDisk()
+        let outdated = copy.flatMap { outdatedInPlace(host, by: $0) }
+        host.disk = outdated ?? copy ?? SimulatedDisk()
         // Its name is met, though perhaps no process has come up on it.
         if let found = try? IdentityFile.load(from: &host.disk), let file = found.file {
             host.meet(file.identity.directory)
         }
-        host.disk.place = place
+        if outdated == nil { host.disk.place = place }
         var start = SeededRandom(seed: options.seed, stream: "join", host.number << 32 | host.run)
         host.joins = start.chance(percent: 50)
         host.isOut = true
@@ -56,10 +57,9 @@ extension World {
         checker.replaced(host.number)
         oracle.replaced(host.number)
         statistics.replacedDirectories += 1
-        trace.note(
-            now,
-            "n\(host.number + 1)'s directory is \(copy == nil ? "emptied" : "an older copy")"
-        )
+        let change = copy == nil ? "emptied" : "an older copy"
+        let loss = outdated == nil ? "" : ", with its newest IDENTITY and without PROMISE"
+        trace.note(now, "n\(host.number + 1)'s directory is \(change)\(loss)")
         restartLater(host, after: delay)
         queue.schedule(
             .readmit(node: host.number),
@@ -184,6 +184,13 @@ extension World {
                 "n\(host.number + 1) reports a restore, but there was none",
                 at: now
             )
+        case .voteRecordLost:
+            guard !host.isOut else { return }
+            checker.fail(
+                "directories",
+                "n\(host.number + 1) reports a lost vote record, which nothing has deleted",
+                at: now
+            )
         case .excluded, .repairing, .damaged, .membership, .stopForRemoval: break
         }
     }
@@ -202,8 +209,7 @@ extension World {
     /// want of power as a rule, may have drawn a new name before; it counts no more starts than there
     /// were since the directory was replaced.
     private func isNew(_ directory: DirectoryID, _ starts: UInt64, _ host: Host) -> Bool {
-        !host.directoriesMet.contains(directory) && starts > 1
-            && starts <= UInt64(host.run - host.runBefore)
+        !host.directoriesMet.contains(directory) && starts <= UInt64(host.run - host.runBefore)
     }
 
     // MARK: Greetings
