@@ -458,7 +458,7 @@ let testTargets: [Target] = [
         in: .endToEnd,
         [
             "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor", "TLS", "Raft",
-            "Replica", "TestSupport", "ConfigurationIO", "Outbound",
+            "Replica", "TestSupport", "ConfigurationIO", "Outbound", "Journal",
         ],
         resources: [.copy("Fixtures")]
     ),

@@ -96,6 +96,8 @@ package struct DiskRead: Hashable, Sendable {
     package var file: String
     package var offset: Int
     package var count: Int
+    /// The bytes must come from the device, because the page cache would hide their corruption.
+    package var bypassesCache = false
     package init(number: UInt64, file: String, offset: Int, count: Int) {
         self.number = number
         self.file = file

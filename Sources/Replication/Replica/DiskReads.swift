@@ -39,6 +39,7 @@ struct DiskReads {
     {
         var read = read
         read.number = nextNumber
+        read.bypassesCache = owner.isScrub
         nextNumber += 1
         inFlight[read.number] = (read, owner, 0)
         owner.enqueue(read, into: &output)
@@ -73,6 +74,13 @@ struct DiskReads {
 }
 
 extension DiskReads.Owner {
+    fileprivate var isScrub: Bool {
+        switch self {
+        case .logScrub, .manifestScrub, .stateScrub, .indexScrub: true
+        default: false
+        }
+    }
+
     fileprivate var readsLog: Bool {
         switch self {
         case .replication, .pull, .logScrub: true

@@ -203,9 +203,7 @@ private final class DiskWorker {
             result = .failure(failure)
         } else {
             do throws(DiskError) {
-                result = .success(
-                    try disk.read(read.file, at: read.offset, count: read.count)
-                )
+                result = .success(try disk.read(read))
             } catch {
                 result = .failure(error)
             }

@@ -42,6 +42,9 @@ package struct FileDisk: Disk, Sendable {
     private static let notFiles = [".", "..", "lost+found"]
     private static let maxOpenFiles = 64
     private static let freedAtOnce = 8 << 20
+    private static let pageSize = sysconf(Int32(_SC_PAGESIZE))
+    /// The largest folio of the page cache: 2 MiB with pages of 4 KiB.
+    private static let largestPageGroup = 512 * pageSize
     private static let zeroesAhead = 256 * 1024
     /// A write that ends nearer than this to the frontier moves it.
     private static let zeroesMargin = 32 * 1024
@@ -131,6 +134,36 @@ package struct FileDisk: Disk, Sendable {
         withExtendedLifetime(opened) {}
         guard code == 0 else { throw DiskError(operation: "read \(file)", code: code) }
         return bytes
+    }
+
+    /// Reads from the device if the request asks for that, and otherwise through the page cache.
+    package mutating func read(_ request: DiskRead) throws(DiskError) -> [UInt8] {
+        let (file, offset, end) = (request.file, request.offset, request.offset + request.count)
+        guard request.bypassesCache else { return try read(file, at: offset, count: request.count) }
+        // The kernel caches a file in aligned groups of pages, and drops only those that lie wholly in the range. A
+        // group that begins before this read was dropped by the previous one, since a scrub reads a file in order.
+        let start = offset / Self.pageSize * Self.pageSize
+        let groupEnd = (end / Self.largestPageGroup + 1) * Self.largestPageGroup
+        try advise(POSIX_FADV_DONTNEED, file, at: start, count: groupEnd - start)
+        let bytes = try read(file, at: offset, count: request.count)
+        // At the end of the log, a commit would otherwise have to read each page that it begins to fill.
+        try advise(POSIX_FADV_WILLNEED, file, at: end, count: Self.zeroesAhead)
+        return bytes
+    }
+
+    /// Removes a file from the page cache, so that the next reads show what the device has.
+    package mutating func dropCachedPages(of file: String) throws(DiskError) {
+        try advise(POSIX_FADV_DONTNEED, file, at: 0, count: 0)
+    }
+
+    /// A count of 0 means the rest of the file.
+    private mutating func advise(_ advice: Int32, _ file: String, at offset: Int, count: Int)
+        throws(DiskError)
+    {
+        let opened = try open(file)
+        // A refused hint says nothing about the file, and must not count as its corruption.
+        _ = posix_fadvise(opened.descriptor.number, off_t(offset), off_t(count), advice)
+        withExtendedLifetime(opened) {}
     }
 
     // MARK: Changing

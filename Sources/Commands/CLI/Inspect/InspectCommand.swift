@@ -68,11 +68,7 @@ package enum InspectCommand {
         let names: [String]
         let unreadable: [LogInspection.Damage]
         do {
-            // A running node removes files meanwhile: none is kept by being open here.
-            let progress = ProgressDisk(
-                try FileDisk(directory: directory, opensAnew: true),
-                "checking"
-            )
+            let progress = ProgressDisk(try UncachedDisk(directory: directory), "checking")
             defer { progress.end() }
             var disk = ReadableDisk(progress)
             names = try disk.list()
@@ -142,7 +138,7 @@ package enum InspectCommand {
     /// What is in the directory if it is a backup.
     private static func backup(_ directory: String) throws(CommandFailure) -> BackupInspection? {
         do {
-            var disk = ProgressDisk(try FileDisk(directory: directory, opensAnew: true), "checking")
+            var disk = ProgressDisk(try UncachedDisk(directory: directory), "checking")
             defer { disk.end() }
             guard BackupInspection.isBackup(try disk.list()) else { return nil }
             return try BackupInspection(&disk)

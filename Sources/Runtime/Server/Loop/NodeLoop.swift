@@ -412,7 +412,9 @@ struct DiskThreads: Sendable {
     /// Reads single records and index pages, so that no request waits behind the scrub, compaction or a backup.
     var lookups: DiskThread
 
-    func thread(for read: DiskRead) -> DiskThread { read.count <= 16 * 1024 ? lookups : reading }
+    func thread(for read: DiskRead) -> DiskThread {
+        read.count <= 16 * 1024 && !read.bypassesCache ? lookups : reading
+    }
 
     /// Ends them when all that was submitted is done, or leaves them to themselves after `limit`.
     ///

@@ -17,25 +17,30 @@ final class SmallFileSystem {
     let path: String
     private var ballast: String { path + "/ballast" }
 
+    /// With `isOnDevice` it is an ext4 on a loop device, whose bytes `flipOnDevice` can change.
+    ///
     /// - Throws: `NotHere` where it takes rights that this process does not have.
-    init(at path: String, mebibytes: Int) throws {
+    init(at path: String, mebibytes: Int, isOnDevice: Bool = false) throws {
         self.path = path
         guard geteuid() == 0 else {
             throw NotHere(description: "only root may mount a file system")
         }
-        let options = "size=\(mebibytes)m,mode=0700"
+        let mount =
+            isOnDevice
+            ? #"mkfs.ext4 -q -b 4096 -O ^has_journal "$0.image" \#(mebibytes)m && mount -o loop "$0.image" "$0""#
+            : #"exec mount -t tmpfs -o size=\#(mebibytes)m,mode=0700 verdict-test "$0""#
         try FileManager.default.createDirectory(
             atPath: path,
             withIntermediateDirectories: true
         )
         let status = try Child(
             running: "/bin/sh",
-            ["sh", "-c", "exec mount -t tmpfs -o \(options) verdict-test \"$0\"", path],
+            ["sh", "-c", mount, path],
             output: path + ".mount",
             errors: path + ".mount"
         ).exitStatus()
         guard status == 0 else {
-            throw NotHere(description: "a tmpfs cannot be mounted here: status \(status)")
+            throw NotHere(description: "a file system cannot be mounted here: status \(status)")
         }
     }
 
@@ -65,6 +70,31 @@ final class SmallFileSystem {
         guard size >= room, ftruncate(handle, size - room) == 0 else {
             throw Child.Failure(description: "\(ballast) of \(size) bytes leaves no \(room)")
         }
+    }
+
+    /// Flips a bit on the device after each place that has this text; the files' cached pages stay as they are.
+    ///
+    /// - Returns: the number of places.
+    @discardableResult
+    func flipOnDevice(after text: String) throws -> Int {
+        let image = try Data(contentsOf: URL(filePath: path + ".image"))
+        let handle = unsafe open(path + ".image", O_WRONLY | O_CLOEXEC)
+        try #require(handle >= 0)
+        defer { close(handle) }
+        let blank = Data(count: 4096)
+        var places = 0
+        for start in stride(from: 0, to: image.count, by: blank.count) {
+            var rest = image[start..<start + blank.count]
+            // Searching the empty pages would take long.
+            guard rest != blank else { continue }
+            while let found = rest.firstRange(of: Data(text.utf8)) {
+                let at = found.upperBound + 8
+                try #require(unsafe pwrite(handle, [image[at] ^ 0x10], 1, off_t(at)) == 1)
+                rest = rest[found.upperBound...]
+                places += 1
+            }
+        }
+        return places
     }
 
     /// Makes room again.
