@@ -21,6 +21,8 @@ package protocol Connections: AnyObject {
     func nextWoken() -> UInt64?
     var hasWoken: Bool { get }
     func hasInputEnded(_ context: UInt64) -> Bool
+    /// Like `hasInputEnded`, but it asks the system, and so also knows of a close that the node has not read yet.
+    func hasClientLeft(_ context: UInt64) -> Bool
     func isBlocked(_ context: UInt64) -> Bool
 
     func beginStream(to context: UInt64, headers: [(String, String)])

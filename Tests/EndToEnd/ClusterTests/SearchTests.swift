@@ -1,5 +1,6 @@
 @testable import TestSupport
 import Digest
+import Glibc
 import HTTP
 import Testing
 
@@ -21,6 +22,27 @@ extension ClusterTests {
     @Suite("searches and the guess limit")
     struct Searches {
         private static let ada = #""subject":"ada","#
+
+        @Test("a paused node drops an unlock whose client has given up", arguments: [1, 3])
+        func abandonedUnlock(nodes: Int) throws {
+            try withCluster(nodes: nodes, starts: false) { cluster in
+                try cluster.start(subjects: "max_failures: 1")
+                try cluster.begin("va_1", Self.ada)
+                try cluster.guess("000000", "va_1")
+                let (target, token) = ("/v1/subjects/ada/unlock", cluster.document.tokens.operate)
+                try cluster.signal(1, SIGSTOP)
+                let connection = try cluster.connect(1)
+                try connection.send(Wire.request("POST", target, token: token))
+                connection.finishSending()
+                try cluster.signal(1, SIGCONT)
+                let refusal = try connection.answer()
+                #expect(refusal.status == 400 && refusal.text.contains("nothing was unlocked"))
+                #expect(try cluster.subject("ada").locked)
+
+                #expect(try cluster.send("POST", target, at: 1, token: token).status == 200)
+                #expect(try !cluster.subject("ada").locked)
+            }
+        }
 
         @Test("subjects are any text, and differ if their bytes do")
         func subjects() throws {

@@ -45,6 +45,54 @@ extension VirtualCluster {
 @Suite("the limits of a subject")
 struct LockCeilingTests {
     @Test(
+        "a lock in the shared count outlasts a new shared limit, but not a flow's own limit",
+        arguments: [true, false]
+    )
+    func newLimit(isShared: Bool) throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            try cluster.configureChecker()
+            let (file, shared) = (cluster.configuration(of: 1), "subjects: { max_failures: ")
+            try cluster.edit(file) { $0.replacingFirst(shared + "100", with: shared + "2") }
+            try cluster.start(flows: "standing: { kind: 'code', checker: 'bank' }")
+            try cluster.enter(["000001", "000002"], in: "login")
+            let open = #"{"flow":"standing","subject":"ann"}"#
+            #expect(try cluster.open("va_1", at: 1, body: open).status == 429)
+            try cluster.edit(file) {
+                isShared
+                    ? $0.replacingFirst(shared + "2", with: shared + "5")
+                    : $0.replacingFirst("checker: 'bank'", with: "checker: 'bank', max_failures: 5")
+            }
+            cluster.kill(1)
+            try cluster.startAll()
+            #expect(try cluster.open("va_1", at: 1, body: open).status == (isShared ? 429 : 201))
+        }
+    }
+
+    @Test("an unlock that waits at a cut-off node ends no newer lock once its client has left")
+    func delayedUnlock() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(
+                flows:
+                    "pin: { kind: 'code', full_prompt: true, fraud_key: '9', fraud_lock_seconds: 600, require_subject: true }"
+            )
+            try cluster.replicas.elect(0)
+            cluster.replicas.cutOff(2)
+            let delayed = try cluster.connect(3)
+            let token = cluster.document.tokens.operate
+            try delayed.send(Wire.request("POST", "/v1/subjects/ann/unlock", token: token))
+            delayed.finishSending()
+            #expect(try cluster.unlockAnn().contains(#""locked":false"#))
+            try cluster.begin("va_1", flow: "pin", #""subject":"ann","#)
+            try cluster.report("va_1", #"{"event":"answered","call":"c"}"#)
+            try cluster.report("va_1", #"{"event":"digits","call":"c","sequence":1,"digits":"9#"}"#)
+            try #require(try cluster.ann().contains(#""locked":true"#))
+            for peer in [0, 1] { cluster.replicas.repairLink(peer, 2) }
+            #expect(try delayed.answer().status == 400)
+            #expect(try cluster.ann().contains(#""locked":true"#))
+        }
+    }
+
+    @Test(
         "the third lock in a row lasts until an unlock, whatever passes in other flows",
         arguments: [false, true]
     )

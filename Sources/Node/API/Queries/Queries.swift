@@ -17,6 +17,7 @@ struct Queries {
     private var erasures: Erasures
     private let keys: AttemptKeys
     private let audit: AuditLog
+    private let connections: any Connections
     private let requestID: RequestID
     private let longestWait: Duration
 
@@ -31,6 +32,7 @@ struct Queries {
         (requestID, longestWait) = (
             configuration.unnumberedRequest, configuration.timers.requestHold
         )
+        self.connections = connections
         flows = configuration.flows
         callsPerNumber = configuration.dialing?.maxCalls
         readers = Readers(configuration, connections, metrics)
@@ -207,6 +209,8 @@ struct Queries {
                 )
             )
         case (.unlock(let subject), .subject(let view)):
+            // A client that gave up may have unlocked at another node, and this one would then end a newer lock.
+            guard !connections.hasClientLeft(exchange.context) else { throw .unlockWithoutClient }
             return .commit(
                 .unlock(Unlock(subject: subject, request: requestID)),
                 for: .subject(subject, liftsFraudLock: view.locks.contains { $0.cause == .fraud })

@@ -104,6 +104,13 @@ extension Problem {
         return problem
     }
 
+    static var unlockWithoutClient: Problem {
+        Problem(
+            .invalid,
+            "the client has closed its side of the connection, so nothing was unlocked; keep it open until the response"
+        )
+    }
+
     /// Invalid by this node's configuration.
     static func notConfigured(field: String, _ detail: String) -> Problem {
         var problem = invalid(field: field, detail)

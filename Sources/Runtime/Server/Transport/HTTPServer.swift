@@ -443,6 +443,10 @@ final class HTTPServer: Connections {
         connections.find(context)?.inputHasEnded ?? true
     }
 
+    func hasClientLeft(_ context: UInt64) -> Bool {
+        connections.find(context).map { $0.inputHasEnded || $0.stream.isHungUp } ?? true
+    }
+
     /// Whether the socket has refused some of the output.
     func isBlocked(_ context: UInt64) -> Bool { connections.find(context)?.blockedSince != nil }
 

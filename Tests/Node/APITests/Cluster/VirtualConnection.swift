@@ -31,6 +31,7 @@ final class VirtualSockets: Connections {
     func remoteAddress(of context: UInt64) -> String? { "127.0.0.1:\(context)" }
     func watch(_ context: UInt64) {}
     func hasInputEnded(_ context: UInt64) -> Bool { endedInputs.contains(context) }
+    func hasClientLeft(_ context: UInt64) -> Bool { hasInputEnded(context) }
     func isBlocked(_ context: UInt64) -> Bool { false }
     func beginStream(to context: UInt64, headers: [(String, String)]) {
         streams[context] = Response(status: 200, headers: Headers(headers))
