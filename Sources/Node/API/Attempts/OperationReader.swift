@@ -236,7 +236,7 @@ struct OperationReader {
         guard let key = try BodyReader.idempotencyKey(request.headers) else {
             throw .invalid(
                 field: "Idempotency-Key",
-                "is required, so that a repeat does not ring again"
+                "is required, so that a repeat does not ring again; a placeholder, such as undefined, counts as none"
             )
         }
         _ = try StrictObject(FormBody.parse(request), members: [])

@@ -300,7 +300,14 @@ package struct BodyReader {
         )
     }
 
+    /// Says that a field is missing from a request that has no usable idempotency key.
+    static let withoutKey =
+        "is required without an Idempotency-Key (a placeholder, such as undefined, counts as none)"
+
     /// The key that the caller chose, with or without quotes; `nil` if there is no such header.
+    ///
+    /// A placeholder counts as no key: every entry would share it, and a wrong PIN would repeat the right one. Refusing
+    /// it instead would lose outcomes and fraud reports, whose fields identify them without a key.
     static func idempotencyKey(_ headers: Headers) throws(Problem) -> CallbackKey? {
         guard let value = headers.firstBytes("idempotency-key") else { return nil }
         guard headers.count("idempotency-key") == 1 else {
@@ -314,7 +321,7 @@ package struct BodyReader {
                 "must be 1 to 255 printable ASCII characters, quoted if they include a space"
             )
         }
-        return key
+        return UnsetValue.matches(text) ? nil : key
     }
 
     /// Reads whom the leadership is to be handed to.

@@ -93,12 +93,12 @@ struct CallbackBody {
         case .digits:
             guard !hasKey else { return }
             guard call != nil else {
-                throw .invalid(field: "call", "is required without an Idempotency-Key")
+                throw .invalid(field: "call", BodyReader.withoutKey)
             }
             guard sequence != nil else {
                 throw .invalid(
                     field: "sequence",
-                    "is required without an Idempotency-Key, to tell one try from the next"
+                    BodyReader.withoutKey + ", to tell one try from the next"
                 )
             }
         case .outcome, .cancel, .poll: return

@@ -80,6 +80,12 @@ struct OpenBody {
             throw .invalid(field: field, UnsetValue.problem)
         }
         try refuse(attempt.text, as: "attempt")
+        if UnsetValue.followsPrefix(in: attempt.text) {
+            throw .invalid(
+                field: "attempt",
+                "has only the placeholder of an unset variable after its prefix; send the real value"
+            )
+        }
         try refuse(call, as: "call")
         try refuse(subject, as: "subject")
     }
