@@ -10,7 +10,7 @@ info:
     (408). The connection is then closed.
     A placeholder is what a program sends for an unset variable: exactly null, NULL, None or undefined, a whole
     ${…} or {{…}}, or sixteen or more zeros with any dashes. It gets 400 as the attempt ID, call, subject or
-    variables.payee of a new open, and as the call ID of any callback.
+    variables.payee of a new open, and as the call ID of any callback. As an Idempotency-Key it counts as absent.
     Parameters in a path may be percent-encoded. Only /console/ has a trailing slash. HEAD works like GET, except on
     platform callbacks. Every route but /.well-known/jwks.json answers with Cache-Control: no-store. A JSON body needs
     no Content-Type.
@@ -343,6 +343,9 @@ paths:
     post:
       operationId: unlockSubject
       summary: End a subject's locks and reset its counts of wrong codes
+      description: >-
+        If the client has closed its sending side before the node commits the unlock, nothing is unlocked, and the
+        response is 400.
       security: [{ bearer: [operate] }, { bearer: [unlock] }]
       responses:
         "200":
@@ -1486,13 +1489,17 @@ components:
     basic:
       type: http
       scheme: basic
-      description: The password is a token as for bearer, with the same scopes. The user name is ignored.
+      description: >-
+        The password is a token as for bearer, with the same scopes. The user name is ignored. Basic credentials are
+        neither accepted nor offered if the request has an Origin header.
   parameters:
     attempt:
       name: attempt
       in: path
       required: true
-      description: Not "." or "..". A new open refuses a placeholder, such as undefined.
+      description: >-
+        Not "." or "..". A new open refuses a placeholder, such as undefined. It also refuses an ID in which all that
+        follows the first hyphen, underscore or colon is null, NULL, None, undefined or a UUID of zeros.
       schema: { type: string, pattern: "^[A-Za-z0-9._:-]{1,128}$" }
     subject:
       name: subject

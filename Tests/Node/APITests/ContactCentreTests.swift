@@ -97,6 +97,38 @@ struct ContactCentreTests {
         }
     }
 
+    @Test("a form that another site posts cannot use a browser's cached Basic credentials")
+    func otherSite() throws {
+        try withCluster(nodes: 1) { cluster throws in
+            let (cached, page) = (basic(":" + cluster.document.tokens.ingest), ("Origin", "null"))
+            let outcome = "event=outcome&outcome=verified"
+            #expect(try cluster.raw(open, fields, [formType, page]).status == 201)
+            for (line, body) in [(report, outcome), ("POST /v1/attempts/va_2", fields)] {
+                let refusal = try cluster.raw(line, body, [formType, cached, page])
+                #expect(refusal.status == 401)
+                #expect(!refusal.headers.all("www-authenticate").contains { $0.hasPrefix("Basic") })
+            }
+            #expect(try cluster.attempt("va_1").state == "open")
+            #expect(try cluster.raw(report, outcome, [formType, cached]).status == 200)
+        }
+    }
+
+    @Test("nor can it at Bandwidth's URL, which challenges only a request without Origin")
+    func otherSiteAtBandwidth() throws {
+        try withCluster(nodes: 1, starts: false) { cluster throws in
+            _ = try Vendor("bandwidth", in: cluster) { $0 }
+            try cluster.startAll()
+            func challenges(_ headers: [(String, String)]) throws -> [String] {
+                let all = headers + [("Content-Type", "application/json"), ("Authorization", "")]
+                let refusal = try cluster.raw("POST /v1/callbacks/bandwidth", "{}", all)
+                #expect(refusal.status == (headers.isEmpty ? 401 : 403))
+                return refusal.headers.all("www-authenticate")
+            }
+            #expect(try challenges([]) == [#"Basic realm="verdict""#])
+            #expect(try challenges([("Origin", "https://other.example")]).isEmpty)
+        }
+    }
+
     @Test("one template serves every event, and a flag may have any case")
     func template() throws {
         try withCluster(nodes: 1) { cluster throws in

@@ -46,17 +46,18 @@ struct AccessControl {
         let route = exchange.route.kind
         let scopes = route.scopes
         guard !scopes.isEmpty else { return nil }
+        let takesBasic = route.takesBasic && !request.isFromWebPage
         let client: APIClient
         do {
             client = try authorizer.client(
                 request.headers,
-                takesBasic: route.takesBasic,
+                takesBasic: takesBasic,
                 needing: [],
                 at: clocks.cluster
             )
         } catch {
             let problem = deny(error, exchange, at: clocks.now)
-            throw route.takesBasic ? problem.offeringBasic : problem
+            throw takesBasic ? problem.offeringBasic : problem
         }
         if let refusal = client.refusal(needing: scopes) {
             // Only a callback's event says which of its route's scopes is missing.
@@ -130,6 +131,10 @@ struct AccessControl {
     ) throws(Problem) -> (NormalizedCallback, any Provider) {
         guard let provider = providers[exchange.route.name] else {
             throw denySignature(nil, exchange, &replica, at: clocks)
+        }
+        // This platform's only credentials are Basic ones.
+        if provider is BandwidthProvider, request.isFromWebPage {
+            throw denySignature(.missingHeader, exchange, &replica, at: clocks)
         }
         var context = CallbackContext(
             origins: origins,
@@ -286,4 +291,11 @@ struct AccessControl {
         else { return nil }
         return .init(attempt: attempt, reason: reason, signsURL: false)
     }
+}
+
+extension Request {
+    /// Whether a browser has sent the request for a web page, which may be any site's.
+    ///
+    /// A browser adds cached Basic credentials to such a request by itself, so they do not show the user's consent.
+    fileprivate var isFromWebPage: Bool { headers.count("origin") > 0 }
 }
