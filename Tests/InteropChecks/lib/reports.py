@@ -32,7 +32,8 @@ CROWD = 1100
 SUBJECTS = {
     text: "'" + text
     for text in ("=1+1", "+33612345678", "-2+3", "@SUM(A1)", " =1+1", "007", "1e5", "2027-01-31", "'quoted", '=A1&",;"')
-} | {text: text for text in ('say "hi"', "a,=1+1", "a;=1+1", "Zoë 山田")}
+} | {text: text for text in ('say "hi"', "Doe, Jane; Jr.", "a;", "a=1+1", "Zoë 山田")}
+SUBJECTS |= {"x;=1+1;y": "x;'=1+1;y", "a,=1+1": "a,'=1+1", 'a; "@x";-1': "a;' \"@x\";'-1", "=1;+2": "'=1;'+2"}
 SUBJECTS |= {text: "'" + text for text in ("Sep-2", "5 pm", "$5", "(5)", "TRUE")} | {"May": "May", "4b-77": "4b-77"}
 SUBJECTS |= {"a\n=1+1": r"a\n=1+1", "a\r\nb": r"a\r\nb", "\t=1+1": r"'\t=1+1"}
 IDS = ("-1-1", "0012", "12345678901234567890", "1:30")
@@ -251,6 +252,10 @@ class Day:
             assert list(csv.DictReader(io.StringIO(text), strict=True)) == cells, text
             assert text.count("\n") == len(rows) + 1
             assert ";" not in re.sub(r'"[^"]*"', "", text), "some spreadsheets split at a semicolon"
+            # A spreadsheet that splits at another separator ignores the quotes. A country begins with its own plus.
+            parts = re.split(r"[,;\t\n]", text)
+            formulas = [part for part in parts if re.match(r'[ "]*[=+@-]', part) and not re.fullmatch(r"\+\d+", part)]
+            assert not formulas, formulas
             # A random call ID could contain any digits.
             assert not re.search(rf"\b({CODE}|{WRONG})\b|1500555", text + json.dumps(rows))
 

@@ -14,7 +14,7 @@ package struct ExportCommand {
             An erased attempt keeps its row, without details. No row has digits or a dialled number.
 
             In CSV, an apostrophe precedes an ID or a subject that a spreadsheet would take for a formula or
-            a number. --json has the exact values.
+            a number, and any formula after a comma or a semicolon in it. --json has the exact values.
 
             \(TimeText.help)
             """,

@@ -32,6 +32,8 @@ enum ExportFormat {
     /// The columns whose text comes from outside.
     private static let usersColumns: Set = ["attempt", "flow", "subject", "call", "carrier"]
 
+    /// Spreadsheets in East Asia take the full-width forms too.
+    private static let formulaStarts = Set("=+-@＝＋－＠".unicodeScalars)
     private static let wordsOfNumbers: Set<Substring> = ["e", "t", "z", "am", "pm"]
     private static let months = [
         "january", "february", "march", "april", "may", "june", "july", "august", "september",
@@ -43,11 +45,29 @@ enum ExportFormat {
         case .count(let count): return count.map(String.init) ?? ""
         case .text(let text):
             guard let text, !text.isEmpty, usersColumns.contains(column) else { return text ?? "" }
-            let marked = (mayNotStayText(text) ? "'" : "") + text.escapingControls()
+            let marked =
+                (mayNotStayText(text) ? "'" : "") + markingInnerFormulas(text.escapingControls())
             // Spreadsheets in many countries split at semicolons too.
             guard marked.utf8.contains(where: "\",;".utf8.contains) else { return marked }
             return "\"" + marked.replacing("\"", with: "\"\"", maxReplacements: .max) + "\""
         }
+    }
+
+    /// Puts an apostrophe before each formula that follows a comma or a semicolon.
+    ///
+    /// A spreadsheet that splits rows at another separator than this file's ignores the quotes around a value. What
+    /// follows that separator then becomes a cell of its own. Tabs need no mark, because they are escaped.
+    private static func markingInnerFormulas(_ text: String) -> String {
+        guard text.utf8.contains(where: ",;".utf8.contains) else { return text }
+        var marked = ""
+        var rest = text.unicodeScalars[...]
+        while let scalar = rest.popFirst() {
+            marked.unicodeScalars.append(scalar)
+            guard scalar == "," || scalar == ";" else { continue }
+            let next = rest.first { !$0.properties.isWhitespace && $0 != "\"" }
+            if let next, formulaStarts.contains(next) { marked += "'" }
+        }
+        return marked
     }
 
     /// A spreadsheet would run it as a formula, or read it as a number or date and drop its zeros or last digits.
