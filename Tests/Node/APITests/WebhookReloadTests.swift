@@ -80,14 +80,14 @@ extension VirtualCluster {
     }
 
     /// Gives one follower the flow `fresh`, decides `early`, opens further attempts, and takes the flow back.
-    fileprivate func tryFreshFlow(opening count: Int) throws {
+    fileprivate func tryFreshFlow(opening count: Int, forSeconds seconds: Int = 3) throws {
         let canary = try followers()[0]
         let old = try text(of: configuration(of: canary))
         replicas.run(for: .seconds(1))
         try rollOutFreshFlow(to: [canary])
         try decide("early", flow: "fresh", at: canary)
         try openMany(count, flow: "fresh", at: canary)
-        replicas.run(for: .seconds(3))
+        replicas.run(for: .seconds(seconds))
         try edit(configuration(of: canary)) { _ in old }
         try reload(canary)
     }
@@ -340,15 +340,26 @@ struct WebhookReloadTests {
         }
     }
 
-    @Test("a large batch of a flow that is taken back does not pause the webhook")
-    func largeFlowTakenBack() throws {
+    @Test(
+        "a flooded flow that is taken back leaves the webhook's other flows alone, and a replay sends it",
+        arguments: [false, true]
+    )
+    func largeFlowTakenBack(hasWaited: Bool) throws {
         try withCluster(starts: false) { cluster in
             try cluster.start(webhook: "flows: ['app']")
-            try cluster.tryFreshFlow(opening: 10_400)
+            // Beyond the room for dead letters, the outcomes either have waited for a reload or come later.
+            try cluster.tryFreshFlow(opening: 5_100, forSeconds: hasWaited ? 15 : 3)
             cluster.replicas.run(for: .seconds(15))
             try cluster.decide("own", flow: "app")
             #expect(cluster.posted() == ["own"])
-            #expect(try cluster.webhooks().contains(#""retries":5401,"dead_letters":5000"#))
+            #expect(try cluster.webhooks().contains(#""retries":0,"dead_letters":5000"#))
+            let warnings = try cluster.logLines("were passed over", at: cluster.leader())
+            let first = try #require(warnings[0].firstMatch(of: /from=(\d+)/)).1
+            try cluster.rollOutFreshFlow(to: cluster.numbers)
+            try cluster.operate("/v1/webhooks/crm/replay")
+            cluster.replicas.run(for: .seconds(10))
+            try cluster.operate("/v1/webhooks/crm/replay", body: #"{"from":\#(first)}"#)
+            #expect(Set(cluster.posted()).count == 5_102)
         }
     }
 

@@ -39,7 +39,7 @@ package struct WebhookDispatcher {
     struct UnkeptItems {
         private(set) var firstSequence = UInt64.max
         private(set) var items: UInt64 = 0
-        /// It may list their flow; `nil` if they had waited, and no member lists it.
+        /// It may list their flow; `nil` if no member lists it.
         var silentMember: NodeID?
 
         mutating func add(_ sequence: UInt64) {
@@ -130,7 +130,7 @@ package struct WebhookDispatcher {
             }
         }
 
-        /// Beyond half the limit, items wait instead, because the limit pauses the webhook's other flows too.
+        /// Beyond half the limit, items are passed over instead, because the limit pauses the webhook's other flows too.
         var hasRoomForDeadLetter: Bool { state.deadLetters.count < WebhookState.maxDeadLetters / 2 }
 
         mutating func giveUp(onUnknownFlowOf sequence: UInt64) {
@@ -385,11 +385,11 @@ package struct WebhookDispatcher {
             case .deadLetter where session.hasRoomForDeadLetter:
                 dropped.insert(retry.sequence)
                 session.giveUp(onUnknownFlowOf: retry.sequence)
-            case .awaitReload, .awaitAnnouncement, .deadLetter:
+            case .awaitReload, .awaitAnnouncement:
                 session.state.retries[place].dueAt = WebhookState.Retry.never
                 // After a rollback, release 0.9.0 keeps only an untried item of a flow that it lacks.
                 session.state.retries[place].tries = 0
-            case .passOver, nil:
+            case .passOver, .deadLetter, nil:
                 dropped.insert(retry.sequence)
                 session.freeTries[retry.sequence] = nil
                 if items.isEmpty { session.state.skipped += 1 } else { unkept.add(retry.sequence) }
@@ -449,7 +449,8 @@ package struct WebhookDispatcher {
                     unkept.silentMember = member
                 case .deadLetter where session.hasRoomForDeadLetter:
                     session.giveUp(onUnknownFlowOf: item.sequence)
-                case .awaitReload, .awaitAnnouncement, .deadLetter:
+                case .deadLetter: unkept.add(item.sequence)
+                case .awaitReload, .awaitAnnouncement:
                     session.schedule(item.sequence, at: WebhookState.Retry.never.milliseconds)
                     waiting += 1
                 case .passOver: session.isPassingOver = true
