@@ -13,6 +13,28 @@ extension ClusterTests {
             try Set(cluster.numbers.map { try cluster.gauge("verdict_configuration_hash", at: $0) })
         }
 
+        @Test("a stated default and an omitted one differ neither in the status nor in the metrics")
+        func statedDefault() throws {
+            try withCluster { cluster in
+                func change(at node: Int, to line: String) throws {
+                    try cluster.edit(cluster.configuration(of: node)) {
+                        $0.replacingFirst(#"bootstrap: "automatic","#, with: line)
+                    }
+                    try #require(try reload(cluster, node) == 0)
+                }
+                func differs() throws -> Bool {
+                    try cluster.command("status", "--cluster", cluster.clusterFile).output
+                        .contains("configuration differs")
+                }
+                try change(at: 1, to: #"bootstrap: "manual","#)
+                try change(at: 2, to: "")
+                try eventually("only node 3 differs") { try hashes(cluster).count == 2 }
+                #expect(try differs())
+                try change(at: 3, to: "")
+                try eventually("the nodes agree") { try hashes(cluster).count == 1 && !differs() }
+            }
+        }
+
         @Test(
             "20 reloads, good and bad, with dials and checks in flight: none fails, none is repeated, and nobody is elected"
         )

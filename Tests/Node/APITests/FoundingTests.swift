@@ -216,6 +216,18 @@ struct FoundingTests {
         }
     }
 
+    @Test("a node that states the default agrees with those that leave it out")
+    func statedDefault() throws {
+        try withCluster { cluster in
+            try cluster.removeSetting(at: [2, 3])
+            try cluster.edit(cluster.configuration(of: 1)) {
+                $0.replacingFirst(#"bootstrap: "automatic""#, with: #"bootstrap: "manual""#)
+            }
+            for node in cluster.numbers { try cluster.reload(node) }
+            for node in cluster.numbers { #expect(try cluster.findings(at: node).isEmpty) }
+        }
+    }
+
     @Test("founders whose disks were replaced elect a leader", arguments: [true, false])
     func replacedFounders(joins: Bool) throws {
         try withCluster(starts: false) { cluster in

@@ -12,6 +12,9 @@ package enum ConfigurationDrift {
     package static func differences(_ nodes: [Int: [String: String]], optedOut: [Int]) -> [Int:
         [String]]
     {
+        let nodes = nodes.mapValues {
+            $0.merging(NodeConfiguration.defaultFingerprints) { stated, _ in stated }
+        }
         var names = Set(nodes.values.flatMap(\.keys))
         let key = Secrets.keyFingerprintName
         if Set(nodes.values.map { $0[key] }).count > 1 {

@@ -52,13 +52,18 @@ extension NodeConfiguration {
                 + webhook.newerSettings
         }
         values["dialing"] = dialing?.canonical
-        return values.mapValues { shortened(SHA256.hash(of: Array(joined($0).utf8))) }
+        return values.mapValues(Self.fingerprint)
+    }
+
+    /// The fingerprints of defaults that a file may state or leave out; only a stated one is in `fingerprints`.
+    static let defaultFingerprints = ["bootstrap": fingerprint(of: ["manual"])]
+
+    private static func fingerprint(of parts: [String]) -> String {
+        shortened(SHA256.hash(of: Array(joined(parts).utf8)))
     }
 
     /// The fingerprints as one number, which a metric's float holds exactly.
-    package var sharedSettingsHash: UInt64 { Self.hash(of: fingerprints) }
-
-    package static func hash(of fingerprints: [String: String]) -> UInt64 {
+    static func hash(of fingerprints: [String: String]) -> UInt64 {
         // After a change of members, the lists of peers may differ.
         let parts =
             fingerprints.filter { $0.key != "peers" }.map { "\($0) \($1)" }.sorted()

@@ -42,7 +42,9 @@ extension ClusterFacts {
             }
             return node
         }
-        let fingerprints = nodes.map { ($0.number, $0.report.fingerprints) }
+        let fingerprints = nodes.map {
+            ($0.number, own.reporter.comparableFingerprints(of: $0.report))
+        }
         let differences = ConfigurationDrift.differences(
             Dictionary(uniqueKeysWithValues: fingerprints).filter { !$0.value.isEmpty },
             optedOut: []

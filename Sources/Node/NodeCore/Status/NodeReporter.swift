@@ -1,5 +1,5 @@
 import API
-import Configuration
+package import Configuration
 import Digest
 import Findings
 import HTTP
@@ -16,6 +16,7 @@ package final class NodeReporter {
     /// A finding's `since` must not depend on when somebody asks.
     private static let diagnosisInterval = Duration.seconds(5)
     private static let disputeMilliseconds: Int64 = 3_600_000
+    private static let settingsKey = "settings"
     /// Keeps a report small for a thin link, however many flows fail.
     private static let maxSharedFindings = 64
     /// The others are a person's choice, or ordinary at any rate.
@@ -33,7 +34,9 @@ package final class NodeReporter {
     private var disputes: [String: (attempt: AttemptID, time: Int64)] = [:]
     private var fingerprints: [String: String] = [:]
     /// Those of the configuration, which are slow to compute for many flows, and their hash.
-    package private(set) var settings: (fingerprints: [String: String], hash: UInt64) = ([:], 0)
+    package private(set) var settings: (fingerprints: [String: String], hash: SettingsHash) = (
+        [:], SettingsHash([:])
+    )
     private var history = FindingHistory()
     private var nextDiagnosisAt = Instant(nanoseconds: 0)
     private var nextReportAt = Instant(nanoseconds: 0)
@@ -47,11 +50,30 @@ package final class NodeReporter {
     func use(_ configuration: NodeConfiguration, _ secrets: Secrets) {
         let marks = secrets.fingerprints.map { "\($0) \($1)\n" }.sorted().joined()
         let own = configuration.fingerprints
-        settings = (own, NodeConfiguration.hash(of: own))
+        settings = (own, SettingsHash(own))
         fingerprints = [
-            "settings": "\(settings.hash)",
+            Self.settingsKey: "\(settings.hash.own)",
             "secrets": Hex.string(Array(SHA256.hash(of: Array(marks.utf8)).prefix(8))),
         ]
+    }
+
+    /// A node's fingerprints, with this node's hash of the settings in place of an equivalent one.
+    func comparableFingerprints(of report: NodeReport) -> [String: String] {
+        var comparable = report.fingerprints
+        if Self.settingsHash(in: report).map(settings.hash.matches) == true {
+            comparable[Self.settingsKey] = "\(settings.hash.own)"
+        }
+        return comparable
+    }
+
+    /// The hash of the settings for the metrics, which is equal on all nodes whose files mean the same.
+    package func agreedSettingsHash(_ replica: borrowing ReplicaNode) -> UInt64 {
+        let reports = replica.peerStates.compactMap(\.diagnostics).map(NodeReport.init)
+        return settings.hash.agreed(with: reports.compactMap(Self.settingsHash))
+    }
+
+    private static func settingsHash(in report: NodeReport) -> UInt64? {
+        report.fingerprints[settingsKey].flatMap { UInt64($0) }
     }
 
     /// Takes what a loop iteration has applied, which is old while the node catches up.

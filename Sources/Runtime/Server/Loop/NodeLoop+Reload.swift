@@ -91,7 +91,11 @@ extension NodeLoop {
         http.maxConnections = budget.clients
         node.reload(applied, fresh, budget, &replica)
         metrics.outcomes.add(flows: applied.flows.map(\.name))
-        log.info("node", "configuration reloaded", ["hash": .count(node.reporter.settings.hash)])
+        log.info(
+            "node",
+            "configuration reloaded",
+            ["hash": .count(node.reporter.settings.hash.own)]
+        )
         log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
     }
 

@@ -350,7 +350,7 @@ struct MetricsPage {
         text.gauge(
             "verdict_configuration_hash",
             "Hash of the running settings that should be equal on all nodes, without secrets.",
-            node.node.reporter.settings.hash
+            node.node.reporter.agreedSettingsHash(node.replica)
         )
         text.gauge(
             "verdict_last_reload_successful",
