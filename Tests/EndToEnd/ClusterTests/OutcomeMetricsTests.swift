@@ -45,17 +45,25 @@ extension ClusterTests {
                 let verified = #"{"event":"outcome","outcome":"verified","channel":"app"}"#
                 try cluster.report("app", verified)
 
+                try open("reported", #""flow":"app""#, cluster)
+                try cluster.report(
+                    "reported",
+                    #"{"event":"outcome","outcome":"rejected","call":"c"}"#
+                )
+                try open("pushed", #""flow":"app""#, cluster)
+                try cluster.report("pushed", verified)
+
                 try open("silent", login + #","expires_in":10"#, cluster)
                 _ = try cluster.twilio(.voice(call: 4), of: "silent", at: 1)
                 try open("uncalled", login + #","expires_in":10"#, cluster)
                 try eventually("both expire") {
-                    try cluster.gauge("verdict_feed_items", at: 1) == 5
+                    try cluster.gauge("verdict_feed_items", at: 1) == 7
                 }
                 #expect(
                     try counts(cluster) == [
                         "login verified twilio": 1, "login cancelled json": 1,
                         "app verified twilio": 1, "login expired twilio": 1,
-                        "login expired none": 1,
+                        "login expired none": 1, "app rejected json": 1, "app verified none": 1,
                     ]
                 )
                 let (page, time) = (try cluster.scrape(1), "verdict_time_to_outcome_seconds")

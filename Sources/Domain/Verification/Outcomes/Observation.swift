@@ -62,8 +62,13 @@ extension AttemptRecord {
 
     /// The provider of the deciding call, or else of the call that began last.
     private var providerOfOutcome: String? {
-        let named = verifiedCall ?? verdict?.callback.flatMap { callbacks[$0].call }
-        if let named, let provider = provider(of: named) { return provider }
+        let deciding = verdict?.callback
+        // A reported outcome may be the only callback that names its call.
+        if let named = verifiedCall ?? deciding.flatMap({ callbacks[$0].call }),
+            let provider = provider(of: named) ?? deciding.map({ callbacks[$0].provider })
+        {
+            return provider
+        }
         return startOfLatestCall.flatMap { provider(of: callbacks[$0].call) }
     }
 
