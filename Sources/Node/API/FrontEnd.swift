@@ -271,6 +271,8 @@ package final class FrontEnd {
             &replica,
             at: now
         )
+        // `resume` counts the refusals that come from the log.
+        if case .reply(.refused(let refusal)) = step { metrics.refused(refusal) }
         advance(exchange, step, &replica)
     }
 

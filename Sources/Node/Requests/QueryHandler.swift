@@ -111,7 +111,10 @@ package struct QueryHandler {
     {
         switch event {
         case .loaded(isReady: false):
-            return .unavailable(awaitsSignatures ? .undecided : .recordUnread)
+            if awaitsSignatures { return .unavailable(.undecided) }
+            return .unavailable(
+                deadline?.timeLeft(at: now) == .zero ? .stillReading : .recordUnread
+            )
         case .loaded: break
         case .chunkRead(let chunk):
             guard case .disputes(let scan) = work else { return nil }
