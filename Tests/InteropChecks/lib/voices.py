@@ -301,6 +301,29 @@ def impossible_numbers(cluster: Cluster) -> None:
             assert "Sorry" in texts.read_text(), "the caller hears the error prompt"
 
 
+class SlowLink(Handler):
+    """Answers the first two requests with `status`, and then ends the call."""
+
+    status, requests = 0, 0
+
+    def do_POST(self) -> None:
+        self.body()
+        SlowLink.requests += 1
+        self.respond(self.status if self.requests <= 2 else 200, b"<Response><Hangup/></Response>")
+
+
+def repeated_requests(cluster: Cluster) -> None:
+    """A request that has timed out is repeated, and one that is refused is not."""
+    with Server(SlowLink) as server:
+        for status, requests in (408, 3), (422, 1):
+            SlowLink.status, SlowLink.requests = status, 0
+            name = f"status-{status}"
+            error = agi.play(cluster, name, noting(cluster, name, 0)[0], "", origin=server.origin)["error"]
+            assert bool(error) == (status == 422), error
+            # The end of the call may be reported too.
+            assert SlowLink.requests in (requests, requests + 1), SlowLink.requests
+
+
 def time_piper(cluster: Cluster) -> None:
     listed = re.search(r"^speech: (\[.*?),\s*\],", Path("docs/connect/asterisk.md").read_text(), re.M | re.S)
     seconds = {}
@@ -349,6 +372,7 @@ def main() -> None:
         slow_voice(cluster)
         late_espeak(cluster)
         impossible_numbers(cluster)
+        repeated_requests(cluster)
         if os.environ.get("PIPER"):
             time_piper(cluster)
 

@@ -171,7 +171,8 @@ package final class CallTransport {
                     let asksAnother =
                         options.isPersistent && [403, 404].contains(response.status)
                         && node.node != order.last?.node
-                    if response.status < 500, !asksAnother {
+                    // 408 only says that the request arrived too slowly, and its keys may report fraud.
+                    if response.status < 500, response.status != 408, !asksAnother {
                         failing.remove(node.node)
                         return Delivery(
                             node: node,
