@@ -9,6 +9,7 @@ import uuid
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 from urllib.parse import quote, urlencode, urljoin, urlsplit
 from xml.etree import ElementTree
@@ -26,6 +27,8 @@ class Step:
     spans: list[str]
     settings: dict[str, str]
     exits: dict[str, str]
+    # The Genesys task that it belongs to. The other products have no such column.
+    task: str
 
 
 class Flow:
@@ -36,12 +39,13 @@ class Flow:
         section = substitute(section, replacements)
         self.blocks = dict(re.findall(r"(?s)```(\w+)\n(.*?)\n```", section))
         self.steps: dict[str, Step] = {}
-        for name, kind, text, exits in re.findall(r"(?m)^\| ([a-z]+) \| (.*?) \| (.*?) \| (.*?) \|$", section):
+        row = r"(?m)^(?:\| ([A-Z][a-z]+) )?\| ([a-z]+) \| (.*?) \| (.*?) \| (.*?) \|$"
+        for task, name, kind, text, exits in re.findall(row, section):
             text = text.replace("\\|", "|")
             pairs = (each.rpartition(": ") for each in re.sub("[`*]", "", exits).split("; "))
             settings = dict(re.findall("`([^`]+)` = `([^`]+)`", text))
             targets = {label or "otherwise": target for label, _, target in pairs}
-            self.steps[name] = Step(kind, re.findall("`([^`]+)`", text), settings, targets)
+            self.steps[name] = Step(kind, re.findall("`([^`]+)`", text), settings, targets, task)
 
     def play(self, run: Callable[[Step], str]) -> str:
         """Plays one visit and returns its result. `run` carries out a step, and names the exit that it takes."""
@@ -123,26 +127,57 @@ def data_action(cluster: Cluster, configuration: str, inputs: dict[str, str]) ->
     return json.loads(re.sub(r"\$\{(\w+)\}", translate, response["successTemplate"])) if status == 200 else {}
 
 
+def architect_flow(replacements: dict[str, str]) -> Flow:
+    """Reads the Genesys recipe, and refuses what Architect cannot build.
+
+    The steps of a task form a tree, so only one earlier step of the same task leads to each. The only other way to
+    a step is a jump to the start of a reusable task. The first task is the flow's starting task, which is not reusable.
+    """
+    flow = Flow("Genesys Cloud", replacements)
+    order = list(flow.steps)
+    starts = {step.task: name for name, step in reversed(flow.steps.items())}
+    reached = set(starts.values())
+    for name, step in flow.steps.items():
+        for label, target in step.exits.items():
+            if (task := target.removeprefix("jump to ")) != target:
+                assert task in starts and starts[task] != order[0], f"{task} is no reusable task"
+                assert task != step.task, f"{name} jumps backwards within its task"
+                step.exits[label] = starts[task]
+            elif target in flow.steps:
+                assert flow.steps[target].task == step.task, f"{name} leads into another task"
+                assert order.index(target) > order.index(name), f"{name} jumps backwards within its task"
+                assert target not in reached, f"two steps lead to {target}"
+                reached.add(target)
+    return flow
+
+
 def genesys(cluster: Cluster, caller: Caller) -> Iterator[str]:
-    flow = Flow("Genesys Cloud", {"(), 10)": f"(), {caller.expires_in / 60})"})
+    """Knows only `Flow.` variables, because a `Task.` variable does not outlast a jump."""
+    flow = architect_flow({"(), 10)": f"(), {caller.expires_in / 60})"})
     names: dict[str, Any] = {"true": True, "false": False, "Length": len, "GetCurrentDateTimeUtc": time.time}
     names |= {"If": lambda test, yes, no: yes if test else no, "AddMinutes": lambda at, minutes: at + 60 * minutes}
 
     def value(expression: str) -> Any:
-        return eval(re.sub("!(?!=)", "not ", expression), names, task)
+        return eval(re.sub("!(?!=)", "not ", expression), names, {"Flow": variables})
+
+    def store(variable: str, content: object) -> None:
+        scope, _, name = variable.partition(".")
+        assert scope == "Flow", f"{variable} does not outlast its task"
+        setattr(variables, name, content)
 
     def run(step: Step) -> str:
-        settings = {name: value(expression) for name, expression in step.settings.items()}
         match step.kind:
             case "Update Data":
-                task.update(settings)
-            case "Call Data Action":
-                for node in ("us", "eu"):
-                    inputs = settings | {"node": node, "attempt": caller.attempt, "call": caller.call}
-                    if outputs := data_action(cluster, flow.blocks["json"], inputs):
-                        task.update(outputs)
-                        return "Success"
-                return "Failure"
+                for variable, expression in step.settings.items():
+                    store(variable, value(expression))
+            case "Call Secure Data":
+                # Settings that begin with the name of a step are that step's, apart from those that follow.
+                settings = flow.steps.get(step.spans[0], step).settings | step.settings
+                inputs = {name: value(expression) for name, expression in settings.items()}
+                inputs |= {"attempt": caller.attempt, "call": caller.call}
+                outputs = data_action(cluster, flow.blocks["json"], inputs)
+                vars(variables).update(outputs)
+                return "Success" if outputs else "Failure"
             case "Switch":
                 return next(case for case in step.exits if case == "otherwise" or value(case))
             case "Decision":
@@ -150,14 +185,15 @@ def genesys(cluster: Cluster, caller: Caller) -> Iterator[str]:
             case "Collect Input":
                 *spoken, variable = step.spans
                 caller.hear("".join(map(value, spoken)))
-                task[variable] = caller.enter()
-                return "Success" if task[variable].isdigit() else "Failure"
-            case "Play Audio":
+                store(variable, caller.enter())
+                return "Success" if value(variable).isdigit() else "Failure"
+            case _:
+                assert step.kind == "Play Audio", f"the secure flow has no action {step.kind}"
                 caller.hold()
         return ""
 
     while True:
-        task: dict[str, Any] = {}
+        variables = SimpleNamespace()
         yield flow.play(run)
 
 

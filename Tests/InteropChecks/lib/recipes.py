@@ -16,7 +16,7 @@ from urllib.parse import quote
 import asterisk
 from caller import FORM, OPENER_TOKEN, TOKEN, Caller, fetch, losses, origins
 from dialplan import dialplan
-from hosted import connect, cvp, genesys, studio
+from hosted import architect_flow, connect, cvp, genesys, studio
 
 from cluster import NODES, Cluster, local_cluster, substitute, wait_until
 
@@ -268,7 +268,26 @@ def call_across_nodes(cluster: Cluster) -> None:
     assert [attempt["outcome"]["verified_call"] for attempt in found] == [call], found
 
 
+def impossible_jumps() -> None:
+    """The Genesys model accepts the printed jumps between tasks, and no jump that Architect lacks."""
+    architect_flow({})
+    for target, complaint in (
+        ("ask", "short jumps backwards within its task"),
+        ("jump to Ask", "short jumps backwards within its task"),
+        ("resend", "short leads into another task"),
+        ("silence", "two steps lead to silence"),
+        ("jump to Start", "Start is no reusable task"),
+    ):
+        try:
+            architect_flow({"Yes: jump to Send": f"Yes: {target}"})
+        except AssertionError as error:
+            assert str(error) == complaint, error
+        else:
+            raise AssertionError(f"the model accepts {target!r}")
+
+
 def main() -> None:
+    impossible_jumps()
     with local_cluster() as cluster:
         clients = {
             "ivr": {"tokens": [TOKEN], "scopes": ["report", "speak"]},
