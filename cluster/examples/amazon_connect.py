@@ -94,9 +94,8 @@ def handler(event: dict[str, Any], _context: object) -> dict[str, str]:
         # The flow must store `hold` before any digits are sent.
         return memo.output("again")
 
-    contact = event["Details"]["ContactData"]
-    # An agent's transfer changes ContactId.
-    callback: dict[str, object] = {"call": contact.get("InitialContactId") or contact["ContactId"], "event": "poll"}
+    # Not InitialContactId: a queued callback inherits it, so whoever answered would pass as the verified caller.
+    callback: dict[str, object] = {"call": event["Details"]["ContactData"]["ContactId"], "event": "poll"}
     if not memo.polls_first:
         callback |= {"event": memo.event, "sequence": memo.visit}
         if memo.event == "digits":

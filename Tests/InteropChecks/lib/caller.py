@@ -65,6 +65,8 @@ class Caller:
     before_entry: Callable[[], object] = lambda: None
     # The code with which the dialplan opens the attempt.
     opens_with: str = ""
+    # How Amazon Connect starts the contact of each further visit, or None if the caller stays in the same contact.
+    next_contact: str | None = "TRANSFER"
     holds: int = 0
     heard: list[str] = field(default_factory=list)
 

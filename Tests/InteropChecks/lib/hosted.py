@@ -60,7 +60,7 @@ class Flow:
 
 
 def connect(_cluster: Cluster, caller: Caller) -> Iterator[str]:
-    """Each transfer changes the contact's ID, and the attributes last from one visit to the next."""
+    """A transfer or a queued callback changes only `ContactId`. The attributes last from one visit to the next."""
     flow = Flow("Amazon Connect", {})
     function: dict[str, Any] = {"__name__": __name__, "print": lambda _: None}
     exec(Path("cluster/examples/amazon_connect.py").read_text(), function)
@@ -72,7 +72,7 @@ def connect(_cluster: Cluster, caller: Caller) -> Iterator[str]:
         return (503, None) if is_lost_at_each_node else post(attempt, callback)
 
     function["post"] = lossy_post
-    contact = {"ContactId": caller.call, "InitialContactId": caller.call}
+    contact = {"ContactId": caller.call, "InitialContactId": caller.call, "InitiationMethod": "INBOUND"}
     values = {"$.Attributes.attempt": caller.attempt, "$.StoredCustomerInput": ""}
 
     def run(step: Step) -> str:
@@ -100,7 +100,8 @@ def connect(_cluster: Cluster, caller: Caller) -> Iterator[str]:
 
     while True:
         yield flow.play(run)
-        contact["ContactId"] = str(uuid.uuid4())
+        if caller.next_contact:
+            contact.update(ContactId=str(uuid.uuid4()), InitiationMethod=caller.next_contact)
 
 
 def data_action(cluster: Cluster, configuration: str, inputs: dict[str, str]) -> dict[str, Any]:

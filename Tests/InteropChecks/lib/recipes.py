@@ -159,6 +159,28 @@ def lost_fraud_keys(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
     yield late.start("handled", "verified")
 
 
+def further_contacts(cluster: Cluster) -> Iterator[Call]:
+    """Starts calls that reach the Amazon Connect flow twice under one `InitialContactId`."""
+
+    def call(name: str, entries: list[str], next_contact: str | None, **fields: Any) -> Call:
+        each = Call(cluster, connect, name, entries, **fields)
+        each.caller.next_contact = next_contact
+        return each
+
+    # Whoever answers the callback has entered nothing.
+    yield call("queued-callback", [CODE], "CALLBACK").open().start("verified handled", "verified")
+    yield call("same-contact", [CODE], None).open().start("verified verified", "verified")
+    helped = {"flow": "helped", "challenge": {"digits": CODE}}
+    yield call("callback-enters-code", ["0", CODE], "CALLBACK", **helped).open().start("agent verified", "verified")
+    named = call("named-by-open", ["0", CODE], "TRANSFER", **helped)
+    named.fields["call"] = named.caller.call
+    yield named.open().start("agent verified", "verified")
+    # In a flow with `full_prompt`, only the call that the open names can verify the attempt.
+    bound = call("bound-by-open", ["0"], "TRANSFER", **helped | {"flow": "guided"})
+    bound.fields["call"] = bound.caller.call
+    yield bound.open().start("agent silent", "open")
+
+
 def endings(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
     """Starts the calls of a cluster that has a majority."""
 
@@ -182,17 +204,21 @@ def endings(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
     yield call("returns-twice", [""] * 6 + [CODE], **helped).start("agent agent verified", "verified")
     # A subdialog's first request looks like a retry, so it gets the first prompt even after the decision.
     again = [CODE] if recipe is cvp else []
-    yield call("returns-verified", [CODE, *again]).start("verified verified", "verified")
+    # At Amazon Connect, the caller returns under another call ID.
+    returned = "handled" if recipe is connect else "verified"
+    yield call("returns-verified", [CODE, *again]).start(f"verified {returned}", "verified")
     yield call("returns-rejected", [WRONG] * 3 + again).start("refused refused", "rejected")
     yield call("returns-cancelled", ["0", *again], **helped).start(
         "agent refused", "cancelled", lambda it: it.report("cancel")
     )
     yield call("returns-vouched-for", ["0", *again], **helped).start(
-        "agent verified", "verified", lambda it: it.report("outcome", outcome="verified", call=it.caller.call)
+        f"agent {returned}", "verified", lambda it: it.report("outcome", outcome="verified", call=it.caller.call)
     )
     yield call("returns-renamed", ["0", *again], **helped).start(
         "agent handled", "verified", lambda it: it.report("outcome", outcome="verified", call="former-id")
     )
+    if recipe is connect:
+        yield from further_contacts(cluster)
     unknown = Call(cluster, recipe, "unknown", [])
     unknown.caller.patience = 2
     assert next(recipe(cluster, unknown.caller)) == "unavailable"
@@ -298,7 +324,8 @@ def main() -> None:
         helped = 'helped: { kind: "code", digits: 6, agent_key: "0", agent_url: "https://bank.example/agent" },'
         full = 'full: { kind: "code", full_prompt: true, fraud_key: "9" },'
         drawn = 'drawn: { kind: "approve", drawn_digits: 3 },'
-        cluster.configure({"login: {": helped + full + drawn + " login: {"})
+        guided = 'guided: { kind: "code", full_prompt: true, agent_key: "0", agent_url: "https://bank.example/agent" },'
+        cluster.configure({"login: {": helped + full + drawn + guided + " login: {"})
         cluster.start(*NODES)
         os.environ.update(VERDICT_NODES=",".join(origins(cluster)), VERDICT_TOKEN=TOKEN, VERDICT_CA=str(cluster.ca))
         recipes: list[Recipe] = [connect, genesys, studio, cvp, dialplan]
