@@ -57,11 +57,11 @@ class Memo:
         return {"result": result, "memo": memo, "code": ", ".join(code), "drawn": ", ".join(drawn)}
 
 
-def post(attempt: str, callback: dict[str, object]) -> tuple[int, Any]:
-    """Tries each node once. Returns 200 and the answer, or else the lowest status and None."""
+def post(attempt: str, callback: dict[str, object]) -> tuple[set[int], Any]:
+    """Tries each node once. Returns the statuses with which nodes refused the callback, and the answer or None."""
     path = f"/v1/attempts/{quote(attempt, safe='')}/callbacks?hold_ms={HOLD_MS}"
     headers = {"Authorization": f"Bearer {os.environ['VERDICT_TOKEN']}", "Content-Type": "application/json"}
-    status = 503
+    refusals: set[int] = set()
     for node in NODES.copy():
         try:
             with contextlib.closing(http.client.HTTPSConnection(node, timeout=TIMEOUT_SECONDS, context=TLS)) as link:
@@ -69,14 +69,16 @@ def post(attempt: str, callback: dict[str, object]) -> tuple[int, Any]:
                 response = link.getresponse()
                 body = response.read()
             if response.status == 200:
-                return 200, json.loads(body)
-            status = min(status, response.status)
+                return refusals, json.loads(body)
+            # 408 means that the request arrived too slowly, so a repeat can work.
+            if response.status < 500 and response.status != 408:
+                refusals.add(response.status)
             print(f"{node}: {response.status} {body.decode(errors='replace')}")
         except (OSError, http.client.HTTPException) as error:
             print(f"{node}: {error}")
         # The next invocation starts with the node that answered.
         NODES.append(NODES.pop(0))
-    return status, None
+    return refusals, None
 
 
 def handler(event: dict[str, Any], _context: object) -> dict[str, str]:
@@ -100,14 +102,16 @@ def handler(event: dict[str, Any], _context: object) -> dict[str, str]:
         callback |= {"event": memo.event, "sequence": memo.visit}
         if memo.event == "digits":
             callback |= {"digits": digits, "sequence": memo.step}
-    status, answer = post(parameters["attempt"], callback)
+    is_one_key = memo.event == "digits" and len(digits) == 1
+    refusals, answer = post(parameters["attempt"], callback)
     if answer is None:
-        return recover(status, memo)
+        # One key may report fraud. Only 422 and 429 rule that report out; a proxy can cause any other status.
+        return recover(bool(refusals & {422, 429} if is_one_key else refusals), memo)
     memo.failing_since = None
     if memo.polls_first:
         memo.polls_first, memo.visit = False, answer["index"]
         # One key may report fraud, which counts after the decision too.
-        may_report = memo.event == "digits" and len(digits) == 1 and not memo.has_expired()
+        may_report = is_one_key and not memo.has_expired()
         if memo.failures > 1 and answer["state"] != "open" and not may_report:
             memo.event = "poll"
         return memo.output("again")
@@ -115,19 +119,19 @@ def handler(event: dict[str, Any], _context: object) -> dict[str, str]:
     return follow(answer, memo)
 
 
-def recover(status: int, memo: Memo) -> dict[str, str]:
+def recover(is_refused: bool, memo: Memo) -> dict[str, str]:
     """Polls until that works, and then repeats the callback: a refused one once, and digits until the attempt ends."""
     memo.failing_since = memo.failing_since or time.time()
     if not memo.polls_first:
         memo.waits = memo.must_hold()
-        if (memo.failures and status < 500) or (memo.failures >= REPEATS and memo.event != "digits"):
+        if (memo.failures and is_refused) or (memo.failures >= REPEATS and memo.event != "digits"):
             memo.event = "poll"
         memo.failures, memo.polls_first = memo.failures + 1, True
         return memo.output("hold")
     if memo.waits:
         gives_up = memo.has_expired()
     else:
-        gives_up = status < 500 or time.time() - memo.failing_since >= PATIENCE_SECONDS
+        gives_up = is_refused or time.time() - memo.failing_since >= PATIENCE_SECONDS
     return memo.output("unavailable" if gives_up else "hold")
 
 

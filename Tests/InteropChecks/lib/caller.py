@@ -2,10 +2,10 @@
 
 import contextlib
 import http.client
+import json
 import re
 import time
 import uuid
-from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from urllib.parse import urlsplit
@@ -16,15 +16,16 @@ TOKEN = "token-of-the-recipes-ivr"
 # For the dialplan that opens its attempt.
 OPENER_TOKEN = "token-of-the-recipes-pbx"
 FORM = "Content-Type: application/x-www-form-urlencoded"
-# How many more requests with digits the network loses, by attempt.
-losses: Counter[str] = Counter()
+# The status of a request that the network loses.
+LOST = 0
+# The statuses that the next requests get instead of reaching a node, by attempt and event.
+failures: dict[tuple[str, str], list[int]] = {}
 
 
-def is_lost(attempt: str, body: str) -> bool:
-    if not (losses[attempt] and re.search(r"event\W+digits", body)):
-        return False
-    losses[attempt] -= 1
-    return True
+def take_failure(path: str, body: str) -> int | None:
+    event = re.search(r"event\W+(\w+)", body)
+    statuses = event and failures.get((path.split("/")[-2], event[1]))
+    return statuses.pop(0) if statuses else None
 
 
 def origins(cluster: Cluster) -> list[str]:
@@ -36,8 +37,8 @@ def fetch(
 ) -> tuple[int, str, http.client.HTTPMessage]:
     """Sends a POST, or a GET if there is no body. The status is 0 if the node does not respond."""
     parts = urlsplit(url)
-    if is_lost(parts.path.split("/")[-2], body or ""):
-        return 0, "", http.client.HTTPMessage()
+    if (status := take_failure(parts.path, body or "")) is not None:
+        return status, "" if status == LOST else json.dumps({"status": status}), http.client.HTTPMessage()
     port = {"us.verdict.example.com": cluster.port + 1, "eu.verdict.example.com": cluster.port + 2}
     link = http.client.HTTPSConnection(
         "127.0.0.1", parts.port or port[str(parts.hostname)], timeout=timeout, context=cluster.tls

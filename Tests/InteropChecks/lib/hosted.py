@@ -2,6 +2,7 @@
 
 import base64
 import functools
+import http.client
 import json
 import re
 import time
@@ -15,7 +16,7 @@ from urllib.parse import quote, urlencode, urljoin, urlsplit
 from xml.etree import ElementTree
 
 import liquid
-from caller import FORM, TOKEN, Caller, fetch, is_lost
+from caller import FORM, LOST, TOKEN, Caller, fetch, take_failure
 
 from cluster import Cluster, substitute
 
@@ -59,19 +60,28 @@ class Flow:
         raise AssertionError("the flow does not end")
 
 
+class FailingConnection(http.client.HTTPSConnection):
+    """Gives the Lambda function the failures that `fetch` gives the other recipes."""
+
+    def request(self, method: str, url: str, body: Any = None, *arguments: Any, **options: Any) -> None:
+        self.failure = take_failure(url, body)
+        if self.failure == LOST:
+            raise TimeoutError
+        if self.failure is None:
+            super().request(method, url, body, *arguments, **options)
+
+    def getresponse(self) -> Any:
+        return super().getresponse() if self.failure is None else SimpleNamespace(status=self.failure, read=bytes)
+
+
 def connect(_cluster: Cluster, caller: Caller) -> Iterator[str]:
     """A transfer or a queued callback changes only `ContactId`. The attributes last from one visit to the next."""
     flow = Flow("Amazon Connect", {})
     function: dict[str, Any] = {"__name__": __name__, "print": lambda _: None}
     exec(Path("cluster/examples/amazon_connect.py").read_text(), function)
     function.update(PATIENCE_SECONDS=caller.patience, EXPIRES_IN_SECONDS=caller.expires_in)
-    post = function["post"]
-
-    def lossy_post(attempt: str, callback: dict[str, object]) -> Any:
-        is_lost_at_each_node = all(is_lost(attempt, json.dumps(callback)) for _ in function["NODES"])
-        return (503, None) if is_lost_at_each_node else post(attempt, callback)
-
-    function["post"] = lossy_post
+    client = SimpleNamespace(HTTPSConnection=FailingConnection, HTTPException=http.client.HTTPException)
+    function["http"] = SimpleNamespace(client=client)
     contact = {"ContactId": caller.call, "InitialContactId": caller.call, "InitiationMethod": "INBOUND"}
     values = {"$.Attributes.attempt": caller.attempt, "$.StoredCustomerInput": ""}
 

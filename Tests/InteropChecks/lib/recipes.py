@@ -14,7 +14,7 @@ from typing import Any
 from urllib.parse import quote
 
 import asterisk
-from caller import FORM, OPENER_TOKEN, TOKEN, Caller, fetch, losses, origins
+from caller import FORM, LOST, OPENER_TOKEN, TOKEN, Caller, failures, fetch, origins
 from dialplan import dialplan
 from hosted import architect_flow, connect, cvp, genesys, studio
 
@@ -146,7 +146,7 @@ def lost_fraud_keys(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
 
     def call(name: str, rounds: int, **fields: Any) -> Call:
         each = Call(cluster, recipe, name, ["9"], flow="full", challenge={"digits": CODE}, **fields).open()
-        losses[each.caller.attempt] = rounds * len(origins(cluster))
+        failures[each.caller.attempt, "digits"] = [LOST] * rounds * len(origins(cluster))
         return each
 
     yield call("report-lost-at-first", 20).start("refused", "rejected")
@@ -157,6 +157,29 @@ def lost_fraud_keys(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
     late.caller.before_entry = lambda: late.report("outcome", outcome="verified", call="thief")
     late.reports_fraud = True
     yield late.start("handled", "verified")
+
+
+def client_errors(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
+    """Starts calls whose requests get 4xx at both nodes, as a slow link or a proxy can cause."""
+
+    def call(name: str, entries: list[str], statuses: list[int], event: str = "digits") -> Call:
+        each = Call(cluster, recipe, name, entries, flow="full", challenge={"digits": CODE}).open()
+        failures[each.caller.attempt, event] = statuses
+        return each
+
+    for status in (400, 401, 403, 404, 408):
+        report = call(f"report-gets-{status}", ["9"], [status] * 6)
+        report.reports_fraud = True
+        yield report.start("refused", "rejected")
+    yield call("poll-gets-408", [CODE], [408] * 4, "poll").start("verified", "verified")
+    if recipe not in (connect, dialplan):
+        return
+    yield call("code-gets-408", [CODE], [408] * 6).start("verified", "verified")
+    # A refusal by either node is repeated once, and the caller is then asked again instead of being held.
+    for first, second in ((422, 422), (429, 429), (403, 429), (429, 403), (408, 429)):
+        yield call(f"report-gets-{first}-{second}", ["9", CODE], [first, second] * 2).start("verified", "verified")
+    yield call("code-gets-403", [CODE, CODE], [403] * 4).start("verified", "verified")
+    yield call("poll-gets-403", [], [403] * 2, "poll").start("unavailable", "open")
 
 
 def further_contacts(cluster: Cluster) -> Iterator[Call]:
@@ -242,10 +265,11 @@ def endings(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
     if recipe in (connect, dialplan):
         # These recipes can tell a failure from a refusal, so they repeat digits for as long as those can count.
         lost = call("lost-for-ever", [CODE], expires_in=10)
-        losses[lost.caller.attempt] = 1000
+        failures[lost.caller.attempt, "digits"] = [LOST] * 1000
         yield lost.start("refused", "expired")
     if recipe is not asterisk.asterisk:
         yield from lost_fraud_keys(cluster, recipe)
+        yield from client_errors(cluster, recipe)
 
     def type_code() -> None:
         if listener.caller.heard:
