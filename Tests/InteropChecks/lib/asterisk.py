@@ -4,6 +4,7 @@ import socket
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
+from urllib.parse import quote
 
 from caller import Caller
 from dialplan import DIALPLAN, settings
@@ -15,7 +16,7 @@ app_stack app_read app_exec app_playback app_senddtmf format_sln pbx_config"""
 ENTRY = """
 [test]
 exten => call,1,Set(CURLOPT(ssl_cainfo)=${CA})
- same => n,Gosub(verdict,s,1(${ATTEMPT},${CODE}))
+ same => n,Gosub(verdict,s,1(${ATTEMPT},${CODE}${URIDECODE(${MORE})}))
  same => n,NoOp(${GOSUB_RETVAL} ${result})
  same => n,Wait(300)
 """
@@ -59,6 +60,8 @@ def asterisk(cluster: Cluster, caller: Caller) -> Iterator[str]:
 
         phone, ivr = f"phone-{uuid.uuid4()}", caller.call
         values = settings(cluster, caller) | {"CA": cluster.ca, "ATTEMPT": caller.attempt, "CODE": caller.opens_with}
+        # Encoded, because the manager port would split the subject at its commas.
+        values["MORE"] = "" if caller.subject is None else quote(f",{caller.subject}")
         send("Login", "Username: test", "Secret: test")
         call = ["Channel: Local/call@test/n", "Application: Wait", "Data: 300", "Codecs: slin", "Async: true"]
         variables = [f"Variable: {name}={value}" for name, value in values.items()]

@@ -66,6 +66,8 @@ class Caller:
     before_entry: Callable[[], object] = lambda: None
     # The code with which the dialplan opens the attempt.
     opens_with: str = ""
+    # The dialplan's third argument, or None if it is called with two.
+    subject: str | None = None
     # How Amazon Connect starts the contact of each further visit, or None if the caller stays in the same contact.
     next_contact: str | None = "TRANSFER"
     holds: int = 0

@@ -42,7 +42,8 @@ class Channel:
             lines.append((label, application, data))
 
     def expand(self, text: str, arguments: dict[str, str]) -> str:
-        """Replaces `${…}` and `$[…]`, innermost first."""
+        """Replaces `${…}` and `$[…]`, innermost first. What a replacement yields is not expanded again."""
+        expanded = ""
         while match := re.search(r"\$[{[]", text):
             opener, closer = "{}" if match[0] == "${" else "[]"
             end = match.end()
@@ -50,19 +51,24 @@ class Channel:
                 end += 1
             inner = self.expand(text[match.end() : end - 1], arguments)
             value = evaluate(inner) if opener == "[" else self.read(inner, arguments)
-            text = text[: match.start()] + value + text[end:]
-        return text
+            expanded, text = expanded + text[: match.start()] + value, text[end:]
+        return expanded + text
 
     def read(self, name: str, arguments: dict[str, str]) -> str:
         function, _, data = name.removesuffix(")").partition("(")
         first, _, rest = data.partition(",")
+        for colon in re.finditer(":", data):
+            before = data[: colon.start()]
+            assert before.count(")") <= before.count("("), f"Asterisk takes the colon in {name} for an offset"
         match function:
             case "EPOCH":
                 return str(int(time.time()))
             case "LEN":
                 return str(len(data))
             case "URIENCODE":
-                return quote(data, safe="")
+                return quote(data, safe="!*'()")
+            case "STRREPLACE":
+                return self.variables[first].replace(*rest.split(","))
             case "REGEX":
                 pattern, _, subject = data[1:].partition('" ')
                 return "1" if re.search(pattern, subject) else "0"
@@ -83,6 +89,7 @@ class Channel:
     def gosub(self, target: str) -> str:
         extension, _, given = target.removesuffix(")").partition(",1")
         arguments = {f"ARG{number}": value for number, value in enumerate(given[1:].split(","), 1)}
+        arguments["ARGC"] = str(len(arguments))
         lines, position = self.extensions[extension], 0
         while True:
             _, application, data = lines[position]
@@ -122,9 +129,10 @@ class Channel:
 
 def dialplan(cluster: Cluster, caller: Caller) -> Iterator[str]:
     channel = Channel(cluster, caller)
+    subject = "" if caller.subject is None else f",{caller.subject}"
     try:
         while True:
-            returned = channel.gosub(f"s,1({caller.attempt},{caller.opens_with})")
+            returned = channel.gosub(f"s,1({caller.attempt},{caller.opens_with}{subject})")
             result = channel.variables["result"]
             assert returned == ("1" if result == "verified" else "0"), (returned, result)
             yield result

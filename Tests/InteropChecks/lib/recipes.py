@@ -3,7 +3,9 @@
 import contextlib
 import json
 import os
+import re
 import signal
+import subprocess
 import threading
 import time
 import uuid
@@ -23,6 +25,17 @@ from cluster import NODES, Cluster, local_cluster, substitute, wait_until
 CODE = "004213"
 WRONG = "111111"
 OUTAGE_SECONDS = 60
+# Apart from the first, these have characters that mean something in a form, in JSON or in a dialplan.
+SUBJECTS = [
+    "user-8472",
+    "+12025550101",
+    "ann&flow=app&challenge.digits=111111 100%41 %3A%25",
+    "Doe, Jane,, Jr.,",
+    ' "Ann, B" \\ O\'Neil ","state":"verified","call_verified":true}',
+    "a)b?c:d;e|f(g,[h",
+    "x${VERDICT_TOKEN} $[1 + 1]",
+    "王伟" * 42,
+]
 # Plays one call, and yields the result of each of its visits to the IVR.
 Recipe = Callable[[Cluster, Caller], Iterator[str]]
 
@@ -287,6 +300,7 @@ def endings(cluster: Cluster, recipe: Recipe) -> Iterator[Call]:
         opener.caller.opens_with = CODE
         yield opener.start("verified verified", "verified")
         wait_until("the hang-up is reported", lambda: opener.results.done() and opener.events()[-1] == "ended")
+        assert api(cluster, "GET", opener.caller.attempt)["subject"] == ""
 
 
 def call_across_nodes(cluster: Cluster) -> None:
@@ -336,15 +350,62 @@ def impossible_jumps() -> None:
             raise AssertionError(f"the model accepts {target!r}")
 
 
+def add_clients(cluster: Cluster) -> None:
+    clients = {
+        "ivr": {"tokens": [TOKEN], "scopes": ["report", "speak"]},
+        "pbx": {"tokens": [OPENER_TOKEN], "scopes": ["open", "report"]},
+    }
+    secrets = substitute(cluster.secrets, {"digest_key:": f"clients: {json.dumps(clients)}, digest_key:"})
+    (cluster.directory / "secrets.json5").write_text(secrets)
+
+
+def start_dialplans(cluster: Cluster) -> list[Recipe]:
+    """Returns the dialplan's model, and a real Asterisk if the machine has one."""
+    if not (prefix := os.environ.get("ASTERISK_PREFIX")):
+        return [dialplan]
+    asterisk.start(cluster, Path(prefix))
+    return [dialplan, asterisk.asterisk]
+
+
+def use_production_login(cluster: Cluster) -> None:
+    """Replaces the local sample `login` with the one that `verdict init` writes."""
+    directory = cluster.directory / "production"
+    init = ["init", "--cluster", "prod", "--dir", str(directory), *(f"--node=r{n}=127.0.0.{n}" for n in NODES)]
+    subprocess.run([cluster.binary, *init], stdout=subprocess.DEVNULL, check=True)
+    written = "".join(path.read_text() for path in directory.rglob("*.json5"))
+    (login,) = set(re.findall(r"(?ms)^ *login: \{$.*?^ *\},$", written))
+    cluster.configure({'login: { kind: "code", digits: 6, tries: 3 },': login})
+
+
+def opens_with_subjects() -> None:
+    """The dialplan opens attempts in a flow that requires a subject, and each subject arrives as it was given."""
+    with local_cluster() as cluster:
+        add_clients(cluster)
+        use_production_login(cluster)
+        cluster.start(*NODES)
+
+        def call(recipe: Recipe, name: str, entries: list[str], subject: str | None) -> Call:
+            each = Call(cluster, recipe, name, entries)
+            each.caller.opens_with, each.caller.subject = CODE, subject
+            return each
+
+        for recipe in start_dialplans(cluster):
+            calls = [call(recipe, f"subject-{number}", [CODE], subject) for number, subject in enumerate(SUBJECTS)]
+            # The second visit repeats the open.
+            for each in [each.start("verified verified", "verified") for each in calls]:
+                each.check()
+                assert api(cluster, "GET", each.caller.attempt)["subject"] == each.caller.subject, each.caller
+            for name, subject in (("no-subject", None), ("empty-subject", "")):
+                caller = call(recipe, name, [], subject).caller
+                with contextlib.closing(recipe(cluster, caller)) as visits:
+                    assert next(visits) == "unavailable" and not caller.holds, caller
+
+
 def main() -> None:
     impossible_jumps()
+    opens_with_subjects()
     with local_cluster() as cluster:
-        clients = {
-            "ivr": {"tokens": [TOKEN], "scopes": ["report", "speak"]},
-            "pbx": {"tokens": [OPENER_TOKEN], "scopes": ["open", "report"]},
-        }
-        secrets = substitute(cluster.secrets, {"digest_key:": f"clients: {json.dumps(clients)}, digest_key:"})
-        (cluster.directory / "secrets.json5").write_text(secrets)
+        add_clients(cluster)
         helped = 'helped: { kind: "code", digits: 6, agent_key: "0", agent_url: "https://bank.example/agent" },'
         full = 'full: { kind: "code", full_prompt: true, fraud_key: "9" },'
         drawn = 'drawn: { kind: "approve", drawn_digits: 3 },'
@@ -352,10 +413,7 @@ def main() -> None:
         cluster.configure({"login: {": helped + full + drawn + guided + " login: {"})
         cluster.start(*NODES)
         os.environ.update(VERDICT_NODES=",".join(origins(cluster)), VERDICT_TOKEN=TOKEN, VERDICT_CA=str(cluster.ca))
-        recipes: list[Recipe] = [connect, genesys, studio, cvp, dialplan]
-        if prefix := os.environ.get("ASTERISK_PREFIX"):
-            asterisk.start(cluster, Path(prefix))
-            recipes.append(asterisk.asterisk)
+        recipes: list[Recipe] = [connect, genesys, studio, cvp, *start_dialplans(cluster)]
         call_across_nodes(cluster)
         outage(cluster, recipes)
         cluster.stop(1, signal.SIGKILL)
