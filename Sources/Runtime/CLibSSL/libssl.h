@@ -46,8 +46,11 @@ static inline X509 *clibssl_copy_verified(const SSL *session, int index) {
 }
 
 /// How many certificates a store has loaded; those of a directory come only when they are needed.
-static inline int clibssl_store_count(const X509_STORE *store) {
-    return sk_X509_OBJECT_num(X509_STORE_get0_objects(store));
+static inline int clibssl_store_count(X509_STORE *store) {
+    STACK_OF(X509) *certificates = X509_STORE_get1_all_certs(store);
+    int count = certificates ? sk_X509_num(certificates) : 0;
+    sk_X509_pop_free(certificates, X509_free);
+    return count;
 }
 
 /// Whether the bytes begin with a certificate in DER.

@@ -88,8 +88,12 @@ internal import Text
     package var pem: String { unsafe MemoryBuffer.text { unsafe PEM_write_bio_X509($0, pointer) } }
 
     /// Seconds since the Unix epoch.
-    package var validFrom: Int { unsafe seconds(X509_get0_notBefore(pointer)) }
-    package var validUntil: Int { unsafe seconds(X509_get0_notAfter(pointer)) }
+    package var validFrom: Int {
+        unsafe seconds { unsafe ASN1_TIME_to_tm(X509_get0_notBefore(pointer), &$0) }
+    }
+    package var validUntil: Int {
+        unsafe seconds { unsafe ASN1_TIME_to_tm(X509_get0_notAfter(pointer), &$0) }
+    }
 
     /// The URIs among its subject alternative names.
     package var uris: [String] { names(GEN_URI).map { String(bounded: $0) } }
@@ -132,11 +136,17 @@ internal import Text
 
     /// The subject's organization.
     package var organization: String? {
-        var text = [CChar](repeating: 0, count: 256)
         let subject = unsafe X509_get_subject_name(pointer)
-        let count = unsafe X509_NAME_get_text_by_NID(subject, NID_organizationName, &text, 256)
-        guard count > 0 else { return nil }
-        return String(boundedIfUTF8: text[..<Int(count)].map(UInt8.init(bitPattern:)))
+        let index = unsafe X509_NAME_get_index_by_NID(subject, NID_organizationName, -1)
+        guard index >= 0,
+            let text = unsafe X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)),
+            unsafe ASN1_STRING_length(text) > 0
+        else { return nil }
+        let bytes = unsafe UnsafeBufferPointer(
+            start: ASN1_STRING_get0_data(text),
+            count: Int(ASN1_STRING_length(text))
+        )
+        return String(boundedIfUTF8: unsafe Array(bytes.prefix(255)))
     }
 
     package func belongs(to key: PrivateKey) -> Bool {
@@ -149,9 +159,10 @@ internal import Text
         return unsafe X509_check_issued(pointer, other.pointer) == X509_V_OK
     }
 
-    private func seconds(_ time: UnsafePointer<ASN1_TIME>?) -> Int {
+    /// Takes a closure because no Swift type names an `ASN1_TIME` in both OpenSSL 3 and 4, where it is opaque.
+    private func seconds(_ convert: (inout tm) -> Int32) -> Int {
         var parts = unsafe tm()
-        return unsafe ASN1_TIME_to_tm(time, &parts) == 1 ? timegm(&parts) : 0
+        return unsafe convert(&parts) == 1 ? timegm(&parts) : 0
     }
 }
 

@@ -56,7 +56,8 @@ extension TLSIdentity {
         let failure = "cannot make a certificate"
         guard let new = unsafe X509_new() else { fatalError("OpenSSL: no memory") }
         let (certificate, key) = (unsafe Certificate(owning: new), PrivateKey())
-        let name = unsafe X509_get_subject_name(new)
+        guard let name = unsafe X509_NAME_new() else { fatalError("OpenSSL: no memory") }
+        defer { unsafe X509_NAME_free(name) }
         for (field, text) in subject {
             let added = unsafe X509_NAME_add_entry_by_txt(
                 name,
@@ -73,6 +74,7 @@ extension TLSIdentity {
         try require(
             unsafe X509_set_version(new, Int(X509_VERSION_3)) == 1
                 && ASN1_INTEGER_set_uint64(X509_get_serialNumber(new), .random(in: 1 ... .max)) == 1
+                && X509_set_subject_name(new, name) == 1
                 && X509_set_issuer_name(new, X509_get_subject_name(signer)) == 1
                 // Valid since yesterday, for hosts whose clock is behind.
                 && X509_time_adj_ex(X509_getm_notBefore(new), -1, 0, nil) != nil

@@ -142,7 +142,8 @@ internal import CLibSSL
 
     private func expect(host: String) {
         let name = host.hasSuffix(".") ? String(host.dropLast()) : host
-        if unsafe X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(pointer), name) == 1 { return }
+        let checks = unsafe SSL_get0_param(pointer)
+        if unsafe X509_VERIFY_PARAM_set1_ip_asc(checks, name) == 1 { return }
         // Only subject alternative names count, and only whole-label wildcards (RFC 9110, section 4.3.4).
         unsafe SSL_set_hostflags(
             pointer,
@@ -150,7 +151,7 @@ internal import CLibSSL
         )
         var text = Array(name.utf8CString)
         let isSet =
-            unsafe !name.isEmpty && SSL_set1_host(pointer, name) == 1
+            unsafe !name.isEmpty && X509_VERIFY_PARAM_set1_host(checks, name, 0) == 1
             && SSL_ctrl(
                 pointer,
                 SSL_CTRL_SET_TLSEXT_HOSTNAME,

@@ -30,7 +30,8 @@ struct ScriptTests {
             !$0.contains(".") && $0.split(separator: "/").count == 2
         }
         return cluster + [
-            "Tests/run", "Tests/soak", "Tests/interop", "Tests/call-latency", ".ci/run",
+            "Tests/run", "Tests/soak", "Tests/interop", "Tests/call-latency", "Tests/openssl",
+            ".ci/run",
         ]
     }
 

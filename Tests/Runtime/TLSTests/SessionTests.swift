@@ -92,6 +92,20 @@ struct SessionTests {
         #expect(client.isEstablished == (fault == nil))
     }
 
+    /// OpenSSL 4 validates the syntax of an expected name, which OpenSSL 3 does not.
+    @Test(
+        "the host names of private networks are verified too",
+        arguments: ["localhost", "pbx", "db", "my_service", "hook_1.bank.internal", "1st.example"]
+    )
+    func privateHosts(host: String) throws {
+        let server = try TLSContext.server(authority.issue("node", names: [.dns(host)], days: 1))
+        let trusting = try TLSContext.client(trusting: [authority.certificate])
+        let client = connect(trusting, as: .client(host: host), to: server).client
+        #expect(client.isEstablished, "\(String(describing: client.failure))")
+        let other = connect(trusting, as: .client(host: host + "x"), to: server).client
+        #expect(other.failure?.description == "TLS: bad certificate: hostname mismatch")
+    }
+
     @Test("a host name counts only as an alternative name, and a wildcard only as a whole label")
     func commonName() throws {
         for name in [TLSIdentity.Name.uri("n:1"), .dns("ho*.bank.example")] {
@@ -162,6 +176,15 @@ struct SessionTests {
         let server = connect(try node("n:1", by: foreign), as: .peer(uri: "n:2"), to: both).server
         #expect(server.isTrusted(by: both))
         #expect(!server.isTrusted(by: try node("n:2")))
+    }
+
+    @Test("an issued certificate has its issuer's organization, and its own dates")
+    func issued() throws {
+        let issuer = try TLSIdentity.authority(organization: "Bänk", days: 10)
+        let own = try issuer.issue("node", names: [.uri("n:1")], days: 3).certificate
+        #expect(own.organization == "Bänk" && own.isIssued(by: issuer.certificate))
+        #expect((0...5).contains(own.validUntil - own.validFrom - 4 * 86_400))
+        #expect(try !TrustStore([own]).isEmpty && TrustStore([]).isEmpty)
     }
 
     @Test("PEM is read back, and a cut or foreign file is refused")
