@@ -21,13 +21,14 @@ package final class RelayedCluster {
     /// In front of the HTTP ports, for the nodes' probes of each other; see `relayProbes`.
     package private(set) var probeRelays: [Relay] = []
     private let local: LocalCluster
-    private let name: String
+    /// By slot, the configurations as the binary wrote them.
+    private let originals: [SettingsText]
     private let binary: String
     /// By slot.
     private var settings: (Int) -> String = { _ in "" }
     private var processes: [Int: SupervisedProcess] = [:]
 
-    /// Writes the cluster's files and opens the relays; starts no node.
+    /// Has the binary write the cluster's files, and opens the relays; starts no node.
     package init(
         _ loop: HarnessLoop,
         directory: String,
@@ -36,9 +37,16 @@ package final class RelayedCluster {
         secretLines: [String] = []
     ) throws(CommandFailure) {
         self.binary = binary
-        local = LocalCluster(directory: directory)
-        let base = try RelayedCluster.freeBasePort(nodes: count)
-        name = try local.create(nodes: count, basePort: base, secretLines: secretLines)
+        let local = LocalCluster(directory: directory)
+        self.local = local
+        let base = try local.create(with: binary, nodes: count)
+        originals = try (1...count).map { node throws(CommandFailure) in
+            try SettingsText(local.configuration(of: node))
+        }
+        var secrets = try SettingsText(local.secretsFile, isSecret: true)
+        try secrets.remove("carriers")
+        try secrets.add(secretLines.joined(separator: "\n"))
+        try [secrets.file(at: local.secretsFile)].replace()
         file = try local.load()
         members = file.nodes
         addresses = (1...count).compactMap { ResolvedAddress.numeric(loopback(base + $0)) }
@@ -121,13 +129,32 @@ package final class RelayedCluster {
         for relay in probeRelays where relay.from == slot {
             nodes[relay.to - 1].http = "http://127.0.0.1:\(relay.port)"
         }
-        try local.configure(
-            nodes[slot - 1],
-            of: nodes,
-            cluster: name,
-            writer: "a harness",
-            settings: settings(slot)
-        )
+        try configure(nodes[slot - 1], of: nodes, from: originals[slot - 1], adding: settings(slot))
+    }
+
+    /// Changes only what a run needs in a file that the binary wrote, so that the rest suits the binary's release.
+    ///
+    /// The run's own `settings` take the place of the sample flows and the sample carrier.
+    private func configure(
+        _ node: ClusterFile.Node,
+        of nodes: [ClusterFile.Node],
+        from original: SettingsText,
+        adding settings: String
+    ) throws(CommandFailure) {
+        var text = original
+        let values = [
+            "region": node.region, "data": node.data, "http": node.host, "public": node.public,
+            "peer": node.peer, "peer_tls.certificate": "node-\(node.node).pem",
+            "peer_tls.key": "node-\(node.node).key",
+        ]
+        for (setting, value) in values { try text.set(setting, to: value.debugDescription) }
+        try text.set("node", to: "\(node.node)")
+        try text.set("peers", to: LocalCluster.peers(nodes))
+        if node.public.isEmpty { try text.remove("public") }
+        try text.remove("flows")
+        try text.remove("dialing")
+        try text.add(settings)
+        try [text.file(at: local.configuration(of: node.node))].replace()
     }
 
     /// The number of the node in a slot; an extra node is addressed by its own number.
@@ -191,13 +218,7 @@ package final class RelayedCluster {
             peers[slot - 1].peer = "127.0.0.1:\(relay.port)"
         }
         try local.certify(number, by: ClusterAuthority(loadingFrom: directory))
-        try local.configure(
-            node,
-            of: peers + [node],
-            cluster: name,
-            writer: "a harness",
-            settings: settings(number)
-        )
+        try configure(node, of: peers + [node], from: originals[0], adding: settings(number))
         try start(number)
         return node
     }

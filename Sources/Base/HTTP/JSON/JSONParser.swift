@@ -48,16 +48,20 @@ package struct JSONParser {
     }
 
     /// The bytes of the value that `names` lead to in a JSON5 document; `nil` if it has none.
-    package static func range(of names: [String], in bytes: [UInt8]) throws(JSONSyntaxError)
-        -> Range<Int>?
+    ///
+    /// With `wholeField`, the range also covers the field's name and its comma.
+    package static func range(of names: [String], in bytes: [UInt8], wholeField: Bool = false)
+        throws(JSONSyntaxError) -> Range<Int>?
     {
         var parser = JSONParser(scanner: JSONScanner(bytes, .json5))
         try parser.scanner.skipBlank()
+        var fieldStart = parser.scanner.position
         for name in names {
             guard parser.scanner.take("{") else { return nil }
             while true {
                 try parser.scanner.skipBlank()
                 if parser.scanner.take("}") { return nil }
+                fieldStart = parser.scanner.position
                 if try parser.nameAndColon() == name { break }
                 _ = try parser.value(depth: 0)
                 try parser.scanner.skipBlank()
@@ -66,7 +70,10 @@ package struct JSONParser {
         }
         let start = parser.scanner.position
         _ = try parser.value(depth: 0)
-        return start..<parser.scanner.position
+        guard wholeField else { return start..<parser.scanner.position }
+        try parser.scanner.skipBlank()
+        _ = parser.scanner.take(",")
+        return fieldStart..<parser.scanner.position
     }
 
     private mutating func value(depth: Int) throws(JSONSyntaxError) -> JSONNode {

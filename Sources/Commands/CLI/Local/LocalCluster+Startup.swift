@@ -59,7 +59,6 @@ extension LocalCluster {
             nodes: count ?? Self.defaultNodes,
             basePort: port ?? Self.defaultBasePort,
             servesHTTPS: arguments.has("--tls"),
-            hasPhone: true,
             hasChecker: arguments.has("--checker") || backendPort != nil,
             backendPort: backendPort
         )

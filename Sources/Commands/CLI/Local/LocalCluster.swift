@@ -48,23 +48,18 @@ package struct LocalCluster {
 
     /// Writes all files, with secrets drawn at random; the nodes always use TLS among themselves.
     ///
-    /// With `hasPhone` the nodes dial through `verdict phone` on the base port, which no node has. With
+    /// The nodes dial through `verdict phone` on the base port, which no node has. With
     /// `hasChecker` the flow `pin` asks a checker on the port below the first peer's. With
     /// `backendPort` calls may be redirected to that port on loopback.
-    ///
-    /// - Returns: the cluster's name.
-    @discardableResult
-    package func create(
+    func create(
         nodes count: Int,
         basePort: Int,
-        servesHTTPS: Bool = false,
-        hasPhone: Bool = false,
-        hasChecker: Bool = false,
-        backendPort: Int? = nil,
-        secretLines: [String] = []
-    ) throws(CommandFailure) -> String {
+        servesHTTPS: Bool,
+        hasChecker: Bool,
+        backendPort: Int?
+    ) throws(CommandFailure) {
         let (secrets, trial) = (NewSecrets(), PlatformCredentials.trial())
-        let phone = hasPhone ? TrialCarrier(port: basePort) : nil
+        let phone = TrialCarrier(port: basePort)
         let checker = hasChecker ? TrialChecker(port: basePort + Self.peerPortOffset) : nil
         let name = "local-\(randomHex(bytes: 4))"
         let authority = try ClusterAuthority(creatingFor: name)
@@ -141,12 +136,12 @@ package struct LocalCluster {
             secrets.document(
                 nodes: Array(1...count),
                 providers: trial.settings,
-                lines: secretLines + [phone?.secrets, checker?.secrets, client].compactMap(\.self)
+                lines: [phone.secrets, checker?.secrets, client].compactMap(\.self)
             ),
             to: secretsFile,
             mode: 0o600
         )
-        let settings = [flows, checker?.settings, phone?.settings].compactMap(\.self).joined(
+        let settings = [flows, checker?.settings, phone.settings].compactMap(\.self).joined(
             separator: "\n\n"
         )
         for node in nodes {
@@ -156,7 +151,6 @@ package struct LocalCluster {
                 node,
                 of: nodes,
                 cluster: name,
-                writer: "verdict",
                 settings: settings,
                 target: backend
             )
@@ -169,7 +163,6 @@ package struct LocalCluster {
         )
         (file.phone, file.checker) = (phone, checker)
         try save(file)
-        return name
     }
 
     package func certify(_ node: Int, by authority: ClusterAuthority) throws(CommandFailure) {
@@ -226,33 +219,32 @@ package struct LocalCluster {
         return words.dropFirst().filter { $0 != "--join" }.elementsEqual(expected) ? pid : nil
     }
 
-    /// Writes a node's configuration file; `settings` are its last lines and define the flows.
-    ///
-    /// A node with an empty `public` takes no calls.
-    package func configure(
-        _ node: ClusterFile.Node,
-        of nodes: [ClusterFile.Node],
-        cluster: String,
-        writer: String,
-        settings: String,
-        target: String? = nil
-    ) throws(CommandFailure) {
-        let peers = nodes.map { peer in
+    /// The value of `peers`; a node with an empty `public` takes no calls.
+    package static func peers(_ nodes: [ClusterFile.Node]) -> String {
+        let lines = nodes.map { peer in
             let origin = peer.public.isEmpty ? "false" : "\"\(peer.public)\""
             return
                 "    { node: \(peer.node), region: \"\(peer.region)\", peer: \"\(peer.peer)\", "
                 + "http: \"\(peer.host)\"\(peer.public == peer.http ? "" : ", public: \(origin)") },"
         }
-        let origin =
-            node.public.isEmpty
-            ? "" : "\n  public: \"\(node.public)\", // what platforms call and sign"
+        return "[\n\(lines.joined(separator: "\n"))\n  ]"
+    }
+
+    /// Writes a node's configuration file; `settings` are its last lines and define the flows.
+    private func configure(
+        _ node: ClusterFile.Node,
+        of nodes: [ClusterFile.Node],
+        cluster: String,
+        settings: String,
+        target: String?
+    ) throws(CommandFailure) {
         let keyPair = #"certificate: "node-\#(node.node).pem", key: "node-\#(node.node).key""#
         let https = node.origin?.isSecure == true ? "\n  tls: { \(keyPair) }," : ""
         // A single node has only its log to repair its state from.
         let log = nodes.count > 1 ? "\n  state: { log_days: 7 }," : ""
         let targets = ["https://bank.example/", target].compactMap { $0.map { "\"\($0)\"" } }
         let text = """
-            // Node \(node.node) of a cluster on one machine, written by \(writer).
+            // Node \(node.node) of a cluster on one machine, written by verdict.
             {
               cluster: "\(cluster)",
               node: \(node.node),
@@ -261,12 +253,11 @@ package struct LocalCluster {
               secrets: "secrets.json5",
               bootstrap: "automatic", // empty nodes found a new cluster; for real calls use "manual"
 
-              http: "\(node.host)",\(https)\(origin)
+              http: "\(node.host)",\(https)
+              public: "\(node.public)", // what platforms call and sign
               peer: "\(node.peer)",
               peer_tls: { mode: "require", ca: "ca.pem", \(keyPair) },
-              peers: [
-            \(peers.joined(separator: "\n"))
-              ],\(log)
+              peers: \(Self.peers(nodes)),\(log)
 
               allowed_targets: [\(targets.joined(separator: ", "))],
             \(settings)

@@ -20,18 +20,35 @@ package struct SettingsText {
     }
 
     /// The bytes of a setting such as `evidence.node_keys`.
-    private func range(of setting: String) throws(CommandFailure) -> Range<Int>? {
+    private func range(of setting: String, wholeField: Bool = false) throws(CommandFailure)
+        -> Range<Int>?
+    {
         let names = setting.split(separator: ".").map(String.init)
-        do { return try JSONParser.range(of: names, in: source.bytes) } catch {
+        do {
+            return try JSONParser.range(of: names, in: source.bytes, wholeField: wholeField)
+        } catch {
             throw CommandFailure(.usage, "\(source.path):\(error.line): \(error.problem)")
         }
     }
 
     /// Does nothing if the file lacks the setting.
-    mutating func set(_ setting: String, to value: String) throws(CommandFailure) {
+    package mutating func set(_ setting: String, to value: String) throws(CommandFailure) {
         if let range = try range(of: setting) {
             source.bytes.replaceSubrange(range, with: value.utf8)
         }
+    }
+
+    /// Does nothing if the file lacks the setting.
+    package mutating func remove(_ setting: String) throws(CommandFailure) {
+        if let range = try range(of: setting, wholeField: true) {
+            source.bytes.removeSubrange(range)
+        }
+    }
+
+    /// Adds top-level settings, each of which must end with a comma.
+    package mutating func add(_ lines: String) throws(CommandFailure) {
+        guard let document = try range(of: "") else { return }
+        source.bytes.insert(contentsOf: "\n\(lines)\n".utf8, at: document.lowerBound + 1)
     }
 
     /// Gives a node a new evidence key unless it has one or the file has no such section.

@@ -17,10 +17,7 @@ final class VerdictTarget: CompareTarget {
     ) throws {
         self.processes = processes
         let local = LocalCluster(directory: "\(processes.directory)/cluster")
-        let base = try RelayedCluster.freeBasePort(nodes: 3)
-        try processes.run([
-            binary, "local", "init", "--dir", local.directory, "--base-port", "\(base)",
-        ])
+        let base = try local.create(with: binary, nodes: 3)
         version = try processes.run([binary, "--version"]) + ", peer TLS on"
         for node in 1...3 {
             let configuration = local.configuration(of: node)

@@ -146,7 +146,7 @@ final class Child {
     }
 
     /// The command beside the test runner, in the directory of build products.
-    private static func command() throws -> String {
+    static func command() throws -> String {
         let runner = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
         let path = runner[..<(runner.lastIndex(of: "/") ?? runner.startIndex)] + "/verdict"
         guard FileManager.default.isExecutableFile(atPath: String(path)) else {

@@ -22,6 +22,20 @@ struct JSONParserTests {
     }
 
     @Test(
+        "a whole field can be cut out of a document",
+        arguments: [
+            ("{ a: 1, b: { c: '}' } /* , */ , d: 2 }", "{ a: 1,  d: 2 }"),
+            ("{ a: { b: 1 }, 'b': [2] }", "{ a: { b: 1 }, }"),
+        ]
+    )
+    func wholeField(text: String, rest: String) throws {
+        var bytes = Array(text.utf8)
+        let range = try JSONParser.range(of: ["b"], in: bytes, wholeField: true)
+        bytes.removeSubrange(try #require(range))
+        #expect(bytes == Array(rest.utf8))
+    }
+
+    @Test(
         "both read JSON",
         arguments: [
             (#" {"a": [true, false, null, {}], "": []} "#, "{a:[true,false,null,{}],:[]}"),
