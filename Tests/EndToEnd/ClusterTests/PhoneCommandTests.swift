@@ -29,6 +29,35 @@ extension ClusterTests {
             }
         }
 
+        @Test("the first example of dialing.md verifies a call in the flows of verdict init")
+        func manualsExample() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let prod = cluster.directory + "/prod"
+                let made = try cluster.command([
+                    "init", "--dir", prod, "--cluster", "prod", "--node", "a=127.0.0.1",
+                ])
+                try #require(made.status == 0, "\(made.errors)")
+                // Those files have no carrier, so their flows move to a cluster that has one.
+                let section = /(?s)\n  flows: \{\n.*?\n  \},/
+                let file = try cluster.text(prod + "/node-1/verdict.json5")
+                let flows = try #require(file.firstMatch(of: section)).output
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacing(section, with: flows)
+                }
+                try cluster.start(1)
+                try cluster.awaitReady()
+
+                let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
+                let page = try cluster.text(root + "/docs/build/dialing.md")
+                let example = try #require(page.firstMatch(of: /(?s)```json\n(.*?)```/)).1
+                let phone = try cluster.phone("--keys", "482913", "--calls", "1")
+                let opened = try cluster.open("va_1", at: 1, body: String(example))
+                try #require(opened.status == 201, "\(opened.text)")
+                #expect(try phone.exitStatus() == 0, "\(phone.errors)")
+                try cluster.awaitShown("verified call", in: "va_1")
+            }
+        }
+
         @Test("several call --dial take turns, and use a phone that is running")
         func sharing() throws {
             try withCluster(nodes: 1) { cluster in
