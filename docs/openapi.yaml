@@ -2010,9 +2010,11 @@ components:
       type: object
       description: >-
         Text for each {name} in the flow's prompts; at most 256 bytes each. None that is used may be missing or blank.
-        With full_prompt, or if the flow declares its variables, they must be exactly those of the first prompt. Outside
-        confirm flows, amount and payee are allowed only if the first prompt speaks them. A value that its declared kind
-        (money, name or characters) refuses gets 400, and so does an undeclared spoken amount that is not one number.
+        With full_prompt, or if the flow declares its variables, they must be exactly those of the first prompt. An
+        approve flow allows only those that its prompts speak. Outside confirm flows, amount and payee are allowed only
+        if the first prompt speaks them. A value that its kind (money, name or characters) refuses gets 400. Unless the
+        flow declares its variables, a spoken amount is money and a spoken payee is a name. Money must follow the flow's
+        decimal_mark, and have no fraction in a currency without minor units.
       maxProperties: 16
       propertyNames: { pattern: "^[A-Za-z0-9_]{1,32}$" }
       additionalProperties: { type: [string, integer, "null"] }
@@ -2057,10 +2059,10 @@ components:
           type: array
           items: { type: string }
           description: >-
-            Likely mistakes; absent if none. An amount may not follow the flow's decimal_mark, or have a fraction in a
-            currency without minor units. The open may name no flow, while none of yours is called default. A target may
-            have a verdict_proof, which your page could mistake for this attempt's. The URL may have a query parameter
-            other than hold_ms; only that warning can differ in a repeat.
+            Likely mistakes; absent if none. The open may name no flow, while none of yours is called default. A target
+            may have a verdict_proof, which your page could mistake for this attempt's. The URL may have a query
+            parameter other than hold_ms; only that warning can differ in a repeat. A repeat of an open that an earlier
+            release has accepted can also warn of an ambiguous amount.
     Erased:
       type: object
       required: [erased]

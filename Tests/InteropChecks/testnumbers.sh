@@ -46,17 +46,20 @@ grep '"attempt":"test_page".*"call_verified":true' page.log
     curl -sS "127.0.0.1:$((port + 1))/v1/attempts/spoken/callbacks" -d event=digits -d "digits=$code" \
         -H "Authorization: Bearer $(./verdict local token ingest)" -H 'Idempotency-Key: 1' | grep '"call_verified":true'
 
-    # The account's "4, 5" is not the drawn digits, and each command warns of the amount's notation.
+    # The account's "4, 5" is not the drawn digits, and each command refuses another notation of the amount.
     flow='wire: {kind: "approve", drawn_digits: 2, prompt: "Enter {drawn_digits} to pay {amount} to {account}.",'
     flow+=' decimal_mark: ".",'
     sed -i "s/^  flows: {/& $flow variables: {amount: 'money', account: 'characters'}},/" .verdict/node-1.json5
     ./verdict reload "$(grep -oP '"pid" *: *\K[0-9]+' .verdict/cluster.json)"
     values=(--variable account=123456 --variable 'amount=8,85 EUR')
     {
-        ./verdict attempt open wire --flow wire --dial +15005550200 "${values[@]}"
-        ./verdict call --flow wire "${values[@]}" </dev/null
-        ./verdict flow preview wire --config .verdict/node-1.json5 "${values[@]}"
+        ./verdict attempt open wire --flow wire --dial +15005550200 "${values[@]}" && exit 1
+        ./verdict call --flow wire "${values[@]}" </dev/null && exit 1
+        ./verdict flow preview wire --config .verdict/node-1.json5 "${values[@]}" && exit 1
     } >wire.log 2>&1
     same "$(grep -c "does not follow the flow's decimal_mark" wire.log)" 3
+    values=("${values[@]/,/.}")
+    ./verdict attempt open wire --flow wire --dial +15005550200 "${values[@]}"
+    ./verdict call --flow wire "${values[@]}" </dev/null >>wire.log
     same "$(timeout 60 ./verdict feed --follow --limit 4 | awk '$5 == "wire" { print $3 }')" verified
 )

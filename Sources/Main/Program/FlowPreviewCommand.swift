@@ -53,7 +53,6 @@ enum FlowPreviewCommand {
                 "note: the flow has no translation for \(language), so callers hear \(preview.language)"
             )
         }
-        for warning in preview.warnings { Terminal.error("warning: \(warning)") }
         let rows = preview.prompts.map { [$0, $1 + ($2.isEmpty ? "" : " [recording \($2)]")] }
         Terminal.print(Terminal.table(["language", preview.language], rows))
         return .done

@@ -42,7 +42,7 @@ enum CheckConfigCommand {
             Checks a node's configuration, secrets and certificates. Prints each error as
             FILE:LINE: FIELD: PROBLEM and exits 2. If there is no error, prints a summary and exits 0.
             Warnings, such as a certificate that expires soon, do not change the exit status.
-            The error for a missing setting ends with the line to add.
+            If one line can supply a missing setting, the error ends with that line.
 
             FILE may also be that of verdict agi. Then only its settings are checked, not the files that it names.
             """

@@ -64,16 +64,27 @@ extension ClusterTests {
                 let passed = try Phone(cluster, "va_1", at: 3).post("?step=2", ["Digits": "1"])
                 try passed.expectProof(
                     of: "payment",
-                    binding: "4:va_1,3:ann,6:amount,9:9000 Euro,5:payee,4:Shop,3:ref,2:R1,"
+                    binding: "4:va_1,3:ann,6:amount,9:9000 Euro,5:payee,4:Shop,"
                 )
                 let report = try cluster.verifiedEvidence(of: "va_1")
                 for line in [
                     /flow +payment/, /language +en-US/,
                     /prompt +Hello.* You are paying 9000 Euro to Shop. Press 1/,
-                    /prompt sent to +CA1/, /\{ref\} unspoken +R1/,
+                    /prompt sent to +CA1/,
                 ] {
                     #expect(report.contains(line), "\(report)")
                 }
+            }
+        }
+
+        @Test("evidence marks a variable that no prompt has spoken")
+        func unspokenVariable() throws {
+            try withCluster(nodes: 1) { cluster in
+                try cluster.begin("va_1", flow: "login", #""variables":{"ref":"R1"},"#)
+                let phone = Phone(cluster, "va_1")
+                try phone.post()
+                try phone.press(LocalCluster.digits)
+                #expect(try cluster.verifiedEvidence(of: "va_1").contains(/\{ref\} unspoken +R1/))
             }
         }
 
@@ -82,7 +93,7 @@ extension ClusterTests {
         )
         func spokenAmount() throws {
             try withCluster(nodes: 1) { cluster in
-                try cluster.pay("va_1", amount: "1.250,00 EUR", #""subject":"ann","proof":true,"#)
+                try cluster.pay("va_1", amount: "1,250.00 EUR", #""subject":"ann","proof":true,"#)
                 let phone = Phone(cluster, "va_1")
                 let asked = try phone.post().text
                 #expect(asked.contains("paying 1250 euros to"))
@@ -93,10 +104,10 @@ extension ClusterTests {
                 #expect(try phone.post().text == asked)
                 try phone.press("1").expectProof(
                     of: "payment",
-                    binding: "4:va_1,3:ann,6:amount,12:1.250,00 EUR,5:payee,4:Shop,3:ref,2:R1,"
+                    binding: "4:va_1,3:ann,6:amount,12:1,250.00 EUR,5:payee,4:Shop,"
                 )
                 let report = try cluster.verifiedEvidence(of: "va_1")
-                #expect(report.contains("1.250,00 EUR") && report.contains("paying 1250 euros to"))
+                #expect(report.contains("1,250.00 EUR") && report.contains("paying 1250 euros to"))
             }
         }
 

@@ -113,16 +113,13 @@ extension ClusterTests {
             try withCluster(starts: false) { cluster in
                 for node in cluster.numbers {
                     try cluster.edit(cluster.configuration(of: node)) {
-                        $0.replacing("// variables:", with: "variables:").replacing(
-                            #"payee: "name""#,
-                            with: #"payee: "text""#
-                        )
+                        $0.replacing(#"payee: "name""#, with: #"payee: "text""#)
                     }
                     try cluster.start(node)
                 }
                 try cluster.awaitReady()
                 let payee = #"<Hangup/>"'&amp;]]>\ {amount} $(id)"#
-                let words = ["--flow", "payment", "--variable", "amount=12,50 €"]
+                let words = ["--flow", "payment", "--variable", "amount=12.50 €"]
                 for provider in providerNames {
                     let call = try cluster.play(
                         provider,

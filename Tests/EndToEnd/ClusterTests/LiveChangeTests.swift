@@ -177,15 +177,12 @@ extension ClusterTests {
         func preview() throws {
             try withCluster(nodes: 1, starts: false) { cluster in
                 try cluster.edit(cluster.configuration(of: 1)) {
-                    $0.replacing("secrets.json5", with: "missing").replacing(
-                        "// variables:",
-                        with: "variables:"
-                    )
+                    $0.replacing("secrets.json5", with: "missing")
                 }
                 let preview = ["flow", "preview", "--config", cluster.configuration(of: 1)]
                 let cases: [([String], Int32, String)] = [
                     (
-                        ["transfer", "--variable", "amount=1.250,00 €"], 0,
+                        ["transfer", "--variable", "amount=1,250.00 €"], 0,
                         "paying 1250 euros to {payee}."
                     ),
                     (["transfer", "--language", "de"], 0, "drücken Sie die 9"),

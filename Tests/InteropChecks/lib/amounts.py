@@ -43,7 +43,7 @@ SAMPLES = [
 class Payments:
     def __init__(self, cluster):
         self.cluster, self.connection, self.numbers = cluster, cluster.connection(1), itertools.count()
-        self.response, self.warned = {}, 0
+        self.response = {}
 
     def speak(self, value, variable="amount", language="en-US", flow=None):
         """Returns the words that a Twilio call gets, or None if the open is refused."""
@@ -56,7 +56,7 @@ class Payments:
 
         status, response = wait_until("the open is answered", opened)
         self.response = response
-        self.warned += "warnings" in response
+        assert "warnings" not in response, response
         if status >= 400:
             assert (status, response["field"]) == (400, f"variables.{variable}"), response
             return None
@@ -91,11 +91,11 @@ def check_notations(payments):
             # The flow states the mark that this backend writes.
             has_comma = get_decimal_symbol(locale, numbering_system=symbols) == ","
             words = payments.speak(text, flow="amount-comma" if has_comma else "amount")
+            # No flow can state the Arabic decimal separator as its mark.
+            assert (words is None) == ("\u066b" in text), (locale, text, payments.response)
             assert words is None or value_of(words, currency) == value, (locale, text, words)
-            results.append((text, words))
-    refused = [text for text, words in results if words is None]
-    print(f"{len(results)} amounts in {len(LOCALES.split())} locales: none misread, {len(refused)} refused: {refused}")
-    assert not refused
+            results.append(words)
+    print(f"{len(results)} amounts in {len(LOCALES.split())} locales: none misread, {results.count(None)} refused")
 
 
 def printed_numbers():
@@ -115,19 +115,19 @@ def printed_numbers():
 def check_programs(payments):
     numbers = printed_numbers()
     for flow in ("amount", "undeclared", "amount-comma", "undeclared-comma"):
-        refused, before = 0, payments.warned
+        refused = 0
         for number, currency in zip(numbers, itertools.cycle(("EUR", "KWD", "JPY"))):
             text = f"{number.replace('.', ',') if flow.endswith('comma') else number} {currency}"
             words = payments.speak(text, flow=flow)
+            # A yen has no fraction, and 500.000 JPY could mean thousands.
+            is_doubtful = currency == "JPY" and (Decimal(number) % 1 or re.fullmatch(r"-?[1-9]\d{0,2}\.000", number))
             if words is None:
                 refused += 1
-                assert re.search("exponent|15 digits", payments.response["detail"]), (flow, text)
-            elif "no minor unit" in str(payments.response.get("warnings")):
-                assert currency == "JPY" and value_of(words, currency) == Decimal(number), (flow, text, words)
+                reasons = "exponent|15 digits|no minor unit" if is_doubtful else "exponent|15 digits"
+                assert re.search(reasons, payments.response["detail"]), (flow, text)
             else:
-                assert "warnings" not in payments.response, (flow, text)
-                assert value_of(words, currency) == Decimal(number), (flow, text, words)
-        print(f"{flow}: {len(numbers)} printed numbers, {refused} refused, {payments.warned - before} warned of")
+                assert not is_doubtful and value_of(words, currency) == Decimal(number), (flow, text, words)
+        print(f"{flow}: {len(numbers)} printed numbers, {refused} refused")
 
 
 def check_currencies(payments):
@@ -152,6 +152,7 @@ def main():
         flows["undeclared"] = approval | {"prompt": "{amount}"}
         for name in "amount", "undeclared":
             flows[name], flows[f"{name}-comma"] = (flows[name] | {"decimal_mark": mark} for mark in ".,")
+        flows["pesos"] = flows["undeclared"] | {"language": "es-MX"}
         cluster.configure({"flows: {": f"flows: {json.dumps(flows)[:-1]},"})
         cluster.start(*NODES)
         payments = Payments(cluster)
@@ -159,10 +160,10 @@ def main():
         check_programs(payments)
         check_currencies(payments)
         for language, variable, value, expected in SAMPLES:
-            heard, right = (phonemes(text, language) for text in (payments.speak(value, variable, language), expected))
+            flow = "amount-comma" if re.search(r",\d\d\b", value) else "pesos" if "$" in value else variable
+            words = payments.speak(value, variable, language, flow)
+            heard, right = (phonemes(text, language) for text in (words, expected))
             assert heard == right != phonemes(value, language), (value, heard, right)
-        pages = [cluster.exchange(cluster.connection(node), "GET", "/metrics", None, "operate")[1] for node in NODES]
-        assert sum(map(int, re.findall(r"verdict_amount_warnings_total\{.*?\} (\d+)", str(pages)))) == payments.warned
 
 
 if __name__ == "__main__":

@@ -113,7 +113,7 @@ def check(cluster: Cluster) -> None:
 
     check_signatures(file, keys)
 
-    variables = {"amount": "5 €", "note": "unspoken", "payee": "Zoë"}
+    variables = {"amount": "5 €", "payee": "Zoë"}
     api(0, "attempts/va_paid", {"flow": "payment", "language": "de-DE", "variables": variables})
     command = [cluster.binary, "call", "--cluster", cluster.directory / "cluster.json"]
     subprocess.run([*command, "--attempt", "va_paid", "--keys", "1"], check=True)

@@ -8,7 +8,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-FINDING = re.compile(r"(?m):(\d+): (\S+): is missing: .* Add: (.*)$")
+FINDING = re.compile(r"(?m):(\d+): (\S+): is missing: .*?(?: Add: (.*))?$")
+# There is no line for drawn digits. The tests' callers press one key, so its flow states what it has always done.
+CHOICES = {"drawn_digits": 'on_machine: "continue",'}
 
 
 def check_config(binary: str, path: Path) -> subprocess.CompletedProcess[str]:
@@ -19,9 +21,10 @@ def check_config(binary: str, path: Path) -> subprocess.CompletedProcess[str]:
 def paste(binary: str, path: Path) -> list[str]:
     """Returns the added settings. One run must name them all, so a second one must accept the file."""
     lines, added = path.read_text().split("\n"), []
-    for number, field, setting in FINDING.findall(check_config(binary, path).stdout):
+    for number, field, printed in FINDING.findall(check_config(binary, path).stdout):
         # The finding names the line on which the enclosing object begins.
-        *parents, _ = field.split(".")
+        *parents, name = field.split(".")
+        setting = printed or CHOICES[name]
         opening = rf"\b{re.escape(parents[-1])}\W?: *\{{" if parents else r"\{"
         line = lines[int(number) - 1]
         brace = re.search(opening, line)

@@ -177,7 +177,7 @@ def begin_transfer(pbx, phone, attempt, flow="transfer", amount="250 EUR", heard
 
 
 def payer_who_types_along(pbx, phone):
-    begin_transfer(pbx, phone, "along", amount="1.250,00 €", heard="1250 euros")
+    begin_transfer(pbx, phone, "along", amount="1,250.00 €", heard="1250 euros")
     phone.type("482139")
     phone.hear(VERIFIED)
     phone.await_end()

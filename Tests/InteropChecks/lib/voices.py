@@ -94,6 +94,9 @@ def state(cluster: Cluster, attempt: str) -> str:
 
 def approves(cluster: Cluster, speech: list[str], language: str | None, flow: str = "all", **variables: str) -> bool:
     chosen = {"language": language} if language else {}
+    # Words such as this are no currency.
+    if "million" in variables.get("amount", ""):
+        flow = "text"
     attempt = open_attempt(cluster, f"pay-{next(SERIALS)}", flow=flow, variables=variables, **chosen)
     error = agi.play(cluster, attempt, speech, "1")["error"]
     assert not error or "cannot say" in error, error
@@ -125,7 +128,7 @@ def order_numbers(cluster: Cluster) -> None:
     assert approves(cluster, speech, "ru", "order", amount="250 RUB", order="1234567")
     assert approves(cluster, speech, "uk", "declared", total="2000", order="2000000")
     assert not approves(cluster, speech, "uk", "declared", total="2000000", order="2000")
-    assert approves(cluster, speech, "pl", amount="0.99 credits")
+    assert approves(cluster, speech, "pl", "text", amount="0.99 credits")
 
 
 def extra_runs(cluster: Cluster) -> None:
@@ -352,6 +355,7 @@ def main() -> None:
             },
             "plain": payment | prompt,
             "all": payment | prompt | {"languages": dict.fromkeys(espeak_voices(), prompt)},
+            "text": approval | prompt | {"variables": {"amount": "text"}, "languages": {"pl": prompt, "th": prompt}},
             "hotline": approval | {"language": "uk", "prompt": "Банк, (044) 3901234: {detail}."},
             "chinese": payment | {"language": "zh-CN", "prompt": CHINESE},
         }

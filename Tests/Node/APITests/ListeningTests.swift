@@ -224,8 +224,7 @@ struct ListeningTests {
                 #expect(first.contains(#""language":"\#(given)""#), "\(asked): \(first)")
                 let sign = body.replacing("9 USD", with: "$9")
                 #expect(
-                    try cluster.open("sign_\(number)", at: 1, body: sign).status
-                        == (["es-419", "es", "es__#u-ms-metric"].contains(asked) ? 400 : 201),
+                    try cluster.open("sign_\(number)", at: 1, body: sign).status == 201,
                     "\(asked)"
                 )
                 #expect(try cluster.open("va_\(number)", at: 1, body: body).text == first)

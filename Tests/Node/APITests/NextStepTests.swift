@@ -24,27 +24,4 @@ struct NextStepTests {
             #expect(timeline.contains("no code to compare") != hasCode, "\(timeline)")
         }
     }
-
-    @Test(
-        "a fraction of a currency without minor units has a warning "
-    )
-    func fraction() throws {
-        try withCluster(nodes: 1, starts: false) { cluster in
-            let flow =
-                "kind: 'approve', on_machine: 'continue', decimal_mark: '.', prompt: 'Pay {amount}?'"
-            try cluster.start(flows: "marked: { \(flow) }")
-            let doubtful = ["12.500 JPY", "12.000 JPY", "0.5 KRW"]
-            for (number, amount) in (doubtful + ["12,500 JPY", "1250.00 JPY", "12.500 EUR"])
-                .enumerated()
-            {
-                let body = #"{"flow":"marked","variables":{"amount":"\#(amount)"}}"#
-                let open = try cluster.open("a\(number)", at: 1, body: body)
-                let warns = doubtful.contains(amount)
-                #expect(
-                    open.status == 201 && open.text.contains("no minor unit") == warns,
-                    "\(open.text)"
-                )
-            }
-        }
-    }
 }

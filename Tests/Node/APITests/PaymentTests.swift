@@ -21,7 +21,7 @@ struct PaymentTests {
     private func open(_ flow: String, code: String = "482913") throws -> String {
         let challenge = flow == "pin" ? "" : #""challenge":{"digits":"\#(code)"},"#
         let body =
-            #"{"flow":"\#(flow)","subject":"ann",\#(challenge)"variables":{"amount":"8,85 EUR"}}"#
+            #"{"flow":"\#(flow)","subject":"ann",\#(challenge)"variables":{"amount":"8.85 EUR"}}"#
         return try cluster.open(flow, at: 1, body: body).text
     }
 
@@ -39,17 +39,17 @@ struct PaymentTests {
         )?.1
     }
 
-    @Test("a retry has the first open's warning, also once the flow has another decimal mark")
-    func warning() throws {
+    @Test("a retry has the first response, also once the flow has another decimal mark")
+    func otherMark() throws {
         let first = try open("nine")
-        #expect(first.contains(/"warnings":\["variables.amount does not follow .*decimal_mark/))
+        #expect(first.contains(#""state":"open""#))
         try cluster.edit(cluster.configuration(of: 1)) {
             $0.replacing("decimal_mark: '.'", with: "decimal_mark: ','")
         }
         try cluster.start(1)
         try cluster.awaitReady()
         #expect(try open("nine") == first)
-        #expect(try !open("star").contains("warnings"))
+        #expect(try open("star").contains("decimal_mark; write it as in 1250,50 EUR"))
     }
 
     @Test(

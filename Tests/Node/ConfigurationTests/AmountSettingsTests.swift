@@ -7,7 +7,7 @@ import Testing
 struct AmountSettingsTests {
     private func findings(_ settings: String) throws -> String {
         var lines = ConfigurationFixture.lines
-        lines[21] = "pay: { kind: 'code', \(settings) },"
+        lines[21] = "pay: { kind: 'code', full_prompt: false, \(settings) },"
         let read = try ConfigurationFixture.read(lines)
         return try (read.warnings(with: SecretsFixture.read()) + read.flows.flatMap(\.notes)).filter
         { $0.contains("flows.pay") }.joined()

@@ -21,15 +21,18 @@ struct RequiredSettingsTests {
     @Test(
         "one run names every missing line, and pasting them is enough",
         arguments: [
-            ("kind: 'approve'", #"on_machine: "hangup","#),
-            ("kind: 'speak'", #"on_machine: "hangup","#),
-            ("kind: 'code', prompt: 'Pay {amount}.'", #"decimal_mark: ".","#),
+            ("kind: 'code', prompt: 'Order {order}.'", "full_prompt: false,"),
+            ("kind: 'code', languages: { de: { prompt: '{order}' } }", "full_prompt: false,"),
+            ("kind: 'code', prompt: 'Pay {amount}.'", #"decimal_mark: ".", full_prompt: false,"#),
             ("kind: 'confirm', prompt: 'Pay {amount}.'", #"decimal_mark: ".","#),
             ("kind: 'confirm', languages: { de: { prompt: '{amount}' } }", #"decimal_mark: ".","#),
-            ("kind: 'code', prompt: '{sum}', variables: { sum: 'money' }", #"decimal_mark: ".","#),
             (
-                "kind: 'approve', prompt: '{amount}', entry_prompt: 'Press {approve_key}.'",
-                #"decimal_mark: ".", on_machine: "hangup","#
+                "kind: 'confirm', prompt: '{sum}', variables: { sum: 'money' }",
+                #"decimal_mark: ".","#
+            ),
+            (
+                "kind: 'approve', drawn_digits: 3, prompt: '{amount}', entry_prompt: '{drawn_digits}'",
+                #"decimal_mark: ".","#
             ),
             ("kind: 'code', checker: 'bank'", "max_failures: 5,"),
             ("kind: 'code', checker: 'bank', lock_seconds: 900", "max_failures: 5, max_locks: 4,"),
@@ -53,8 +56,12 @@ struct RequiredSettingsTests {
         arguments: [
             "kind: 'code'", "kind: 'confirm', max_attempts: { count: 5, seconds: 600 }",
             "kind: 'approve', on_machine: 'continue'", "kind: 'speak', drawn_digits: 3",
-            "kind: 'code', prompt: '{amount}', variables: { amount: 'text' }",
-            "kind: 'code', prompt: 'Order {order}.'",
+            "kind: 'approve', on_machine: 'hangup'",
+            "kind: 'code', full_prompt: true, prompt: '{amount}', variables: { amount: 'text' }",
+            "kind: 'code', full_prompt: false, prompt: 'Order {order}.'",
+            "kind: 'code', prompt: 'Your code?', verified_prompt: 'Sent {order}.'",
+            "kind: 'code', prompt: '{agent_key}', agent_key: '*', agent_url: 'https://bank.example/ivr/a'",
+            "kind: 'confirm', prompt: 'Order {order}.'",
             "kind: 'code', checker: 'bank', max_failures: 5, lock_seconds: 0",
             "kind: 'code', checker: 'bank', max_failures: 5, lock_seconds: 900, max_locks: 0",
             "kind: 'code', max_failures: 5, require_subject: false",
@@ -63,6 +70,25 @@ struct RequiredSettingsTests {
     )
     func stated(flow: String) {
         #expect(Self.findings(flow) == "good")
+    }
+
+    @Test(
+        "a flow with one key is advised to draw digits, and gets no line to paste",
+        arguments: ["approve", "speak"]
+    )
+    func mailboxes(kind: String) {
+        let found = Self.findings("kind: '\(kind)'")
+        #expect(found.contains("flows.f.drawn_digits: is missing") && !found.contains("Add:"))
+        #expect(found.contains("drawn_digits: 3, and speak {drawn_digits} in your own prompt"))
+        #expect(!found.contains("hangup"))
+        let prompts = "prompt: 'You need {drawn_digits}.', entry_prompt: 'Enter {drawn_digits}.'"
+        #expect(Self.findings("kind: '\(kind)', drawn_digits: 3, \(prompts)") == "good")
+    }
+
+    @Test("a code flow that speaks a variable is advised to speak its whole prompt")
+    func interruptions() {
+        let found = Self.findings("kind: 'code', prompt: 'Order {order}.'")
+        #expect(found.contains("without hearing {order}. The recommended value is true"))
     }
 
     @Test("the limits in subjects count as stated, and need a ceiling too")
@@ -100,7 +126,7 @@ struct RequiredSettingsTests {
         }
         #expect(Self.findings("kind: 'confirm', decimal_mark: '.', \(prompts)") == "good")
         let order = prompts.replacing(/amount|payee/, with: "order")
-        #expect(Self.findings("kind: 'code', \(order)") == "good")
+        #expect(Self.findings("kind: 'code', full_prompt: false, \(order)") == "good")
     }
 
     @Test("plaintext beyond loopback must be stated")

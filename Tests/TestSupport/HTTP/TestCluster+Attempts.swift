@@ -125,7 +125,7 @@ extension TestCluster {
         at node: Int = 1
     ) throws -> Response {
         let body = """
-            {"flow":"\(flow)",\(members)"variables":{"amount":"\(amount)","payee":"Shop","ref":"R1"},\
+            {"flow":"\(flow)",\(members)"variables":{"amount":"\(amount)","payee":"Shop"},\
             "targets":{"verified":"\(Phone.verifiedTarget)"}}
             """
         return try open(attempt, at: node, body: body)

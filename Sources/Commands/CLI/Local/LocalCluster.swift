@@ -77,8 +77,6 @@ package struct LocalCluster {
         }
         let backend = backendPort.map { "http://\(loopback($0))/" }
         let pin = TrialChecker.flow(agentURL: backend.map { "\($0)ivr/agent" })
-        // The example backend should meet the checks of "Go live"; other local clusters take any currency.
-        let strict = "// \(SamplePrompts.variables) // refuses values that could be misheard"
         let mark = #"decimal_mark: ".", // amounts are written as 12.50, not 12,50"#
         let pressesOne =
             #"on_machine: "continue", // a mailbox can press 1; for real calls use drawn_digits: 3"#
@@ -97,7 +95,7 @@ package struct LocalCluster {
                   entry_prompt: "\(SamplePrompts.approveKeys)",
                   \(pressesOne)
                   \(mark)
-                  \(strict)
+                  \(SamplePrompts.variables)
                   languages: {
                     "de-DE": {
                       prompt: "\(SamplePrompts.germanRequest)",
@@ -116,7 +114,7 @@ package struct LocalCluster {
                   prompt: "\(SamplePrompts.request)",
                   entry_prompt: "\(SamplePrompts.transferKeys)",
                   \(mark)
-                  \(backend == nil ? strict : SamplePrompts.variables)
+                  \(SamplePrompts.variables)
                   languages: {
                     "de-DE": {
                       prompt: "\(SamplePrompts.germanRequest)",

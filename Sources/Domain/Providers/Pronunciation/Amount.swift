@@ -1,28 +1,22 @@
 internal import Verification
 
-/// An amount of money as it was written: one number, and the text around it.
+/// An amount of money as it was written: one number, and perhaps a currency.
 struct Amount {
     private static let malformed = Pronouncer.Refusal(
         "must be one number, with or without a currency, such as 1250.50 EUR"
     )
 
-    private let text: String
     private let isNegative: Bool
-    private let before: String
-    private let number: Substring
-    private let after: String
-    /// `nil` if there is none, or the text around the number is something else.
     private let currency: Currency?
     private let language: SpokenLanguage
     private let value: DecimalNumber
-    private(set) var warning: Variable.Warning?
 
     /// The caller's language is no guide to the value, since backends format amounts in their own locale.
     init(
         _ text: String,
         decimalMark: Character,
         in language: SpokenLanguage,
-        dollarSign: DollarSign
+        dollarSignIsPeso: Bool
     ) throws(Pronouncer.Refusal) {
         // A placeholder may have a digit, or stand for the currency.
         let parts = [text] + text.split(separator: " ").map(String.init)
@@ -55,49 +49,57 @@ struct Amount {
         let sign =
             prefix.first == "-" ? prefix.startIndex : prefix.last == "-" ? prefix.indices.last : nil
         if let sign { prefix.remove(at: sign) }
-        (self.text, isNegative, self.number, self.language) = (text, sign != nil, number, language)
-        (before, after) = (Self.joined([String(prefix)]), Self.joined([String(suffix)]))
-        currency = Currency(before: before, after: after, in: language, dollarSign: dollarSign)
-        guard dollarSign != .unclear || before + after != "$" else {
+        (isNegative, self.language) = (sign != nil, language)
+        let (before, after) = (Self.joined([String(prefix)]), Self.joined([String(suffix)]))
+        currency = Currency(
+            before: before,
+            after: after,
+            in: language,
+            dollarSignIsPeso: dollarSignIsPeso
+        )
+        // Other words could change the value, as in 5k, or add a sentence.
+        guard currency != nil || (before + after).isEmpty else {
             throw .init(
-                "has a $ that could mean pesos or dollars; use an ISO 4217 code, as in 1250.50 USD"
+                "has an unknown currency or other text; use an ISO 4217 code, as in 1250.50 EUR, or declare the variable as text"
             )
         }
-        (value, warning) = try Self.read(
+        value = try Self.read(
             number,
             with: decimalMark,
             isWhole: isWhole && currency?.hasThirdDecimal != true,
             of: currency
         )
-        // 12.000 JPY has no fraction left, and is as likely to mean thousands as 12.500 JPY.
-        let (integer, decimal) = DecimalNumber.readings(of: number)
-        if currency?.hasMinorUnit == false, value == decimal,
-            integer != nil || !value.fraction.isEmpty
-        {
-            warning = warning ?? .noMinorUnit
-        }
     }
 
-    /// The decimal mark decides between two readings.
+    /// Refuses a number in another notation, even if it has only one reading.
+    ///
+    /// A backend that writes `8,85` for a flow with the mark `.` also writes `1.250` for a thousand times what the
+    /// caller would hear. Only the first of the two shows the mistake.
     private static func read(
         _ number: Substring,
         with mark: Character,
         isWhole: Bool,
         of currency: Currency?
-    ) throws(Pronouncer.Refusal) -> (DecimalNumber, Variable.Warning?) {
-        let (usual, decimal) = DecimalNumber.readings(of: number)
-        let rare =
-            decimal == nil || currency?.hasThirdDecimal == true
-            ? nil : DecimalNumber.rareInteger(number, mayGroupByFour: currency?.isEastAsian ?? true)
-        let separator = number.last { !$0.isDigit }
-        switch (usual ?? rare, decimal) {
-        case (let integer?, let decimal?):
-            if separator == mark, !isWhole { return (decimal, nil) }
-            return (integer, separator == mark || usual == nil ? .otherNotation : nil)
-        case (let integer?, nil): return (integer, separator == mark ? .otherNotation : nil)
-        case (nil, let decimal?): return (decimal, separator == mark ? nil : .otherNotation)
-        case (nil, nil): throw refusal(of: number)
+    ) throws(Pronouncer.Refusal) -> DecimalNumber {
+        let (integer, decimal) = DecimalNumber.readings(of: number)
+        guard integer != nil || decimal != nil else { throw refusal(of: number) }
+        let endsWithMark = number.last { !$0.isDigit } == mark
+        if let integer, !endsWithMark { return integer }
+        let mayBeGrouped =
+            integer != nil
+            || DecimalNumber.hasRareGrouping(number, mayGroupByFour: currency?.isEastAsian ?? true)
+        guard let decimal, endsWithMark, !(isWhole && mayBeGrouped) else {
+            throw .init(
+                "does not follow the flow's decimal_mark; write it as in 1250\(mark)50 EUR, or correct that setting"
+            )
         }
+        // 12.000 JPY has no fraction left, and is as likely to mean thousands as 12.500 JPY.
+        if currency?.hasMinorUnit == false, integer != nil || !decimal.fraction.isEmpty {
+            throw .init(
+                "has a fraction, but its currency has no minor unit; send thousands without a separator"
+            )
+        }
+        return decimal
     }
 
     private static func refusal(of number: Substring) -> Pronouncer.Refusal {
@@ -113,30 +115,11 @@ struct Amount {
     }
 
     var hasCurrency: Bool { currency != nil }
-    var hasUnknownText: Bool { currency == nil && !(before + after).isEmpty }
 
-    func requireKnownCurrency() throws(Pronouncer.Refusal) {
-        // Other words could change the value, as in 5k, or add a sentence.
-        guard !hasUnknownText else {
-            throw .init(
-                "has an unknown currency or other text; use an ISO 4217 code, as in 1250.50 EUR"
-            )
-        }
-    }
-
-    /// Unknown text stays as it is.
     var words: String {
         let vocabulary = Vocabulary(language)
-        func unit(_ count: String?) -> String {
-            currency?.name(in: language, after: count) ?? after
-        }
-        var words = [isNegative ? vocabulary[.minus] : "", currency == nil ? before : ""]
-        // Voices know phrases such as $1.5 million, which have no grouping to misread.
-        if hasUnknownText, text.contains(number), number.hasPrefix(value.whole),
-            number.count <= value.whole.count + 3
-        {
-            return text
-        }
+        func unit(_ count: String?) -> String { currency?.name(in: language, after: count) ?? "" }
+        var words = [isNegative ? vocabulary[.minus] : ""]
         if value.fraction.isEmpty {
             words += [value.whole, unit(value.whole)]
         } else if value.fraction.count <= 2, let cents = Int((value.fraction + "0").prefix(2)),

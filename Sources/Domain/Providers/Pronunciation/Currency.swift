@@ -1,30 +1,3 @@
-/// What a bare `$` means in a call.
-enum DollarSign {
-    case dollars, pesos
-    /// The prompt's country and the caller's differ in it.
-    case unclear
-
-    /// `others` are the translations that the caller could have got instead.
-    init(prompt: SpokenLanguage, caller: SpokenLanguage, others: [SpokenLanguage]) {
-        let pesos = ["ar", "cl", "co", "cu", "do", "mx", "uy"]
-        let region = caller.name == prompt.name ? caller.region : ""
-        let hasPesos = pesos.contains(prompt.region)
-        // The choice among the translations, and not the caller, would decide the currency.
-        let isGuess =
-            caller.name == prompt.name && region != prompt.region
-            && others.contains { $0.name == prompt.name && pesos.contains($0.region) != hasPesos }
-        if hasPesos {
-            let hasDollars = ["ec", "pa", "pr", "sv", "us"].contains(region)
-            self = hasDollars || isGuess && !pesos.contains(region) ? .unclear : .pesos
-        } else if pesos.contains(region) {
-            // A flow that has no prompt in pesos may well mean dollars.
-            self = isGuess ? .pesos : .unclear
-        } else {
-            self = isGuess ? .unclear : .dollars
-        }
-    }
-}
-
 /// The currency that a code, a symbol or a name stands for.
 struct Currency {
     /// An ISO 4217 code, or the English name of a unit that several countries share, such as `dollar`.
@@ -32,7 +5,7 @@ struct Currency {
     private let written: String
 
     /// Reads the text before and after a number; in `$5 MXN`, the code says what the symbol means.
-    init?(before: String, after: String, in language: SpokenLanguage, dollarSign: DollarSign) {
+    init?(before: String, after: String, in language: SpokenLanguage, dollarSignIsPeso: Bool) {
         let texts = [before, after].filter { !$0.isEmpty }
         let found = texts.compactMap { Currency($0, in: language) }
         let specific = found.filter { !$0.isShared }
@@ -40,7 +13,7 @@ struct Currency {
             found[0].isShared || found.last?.id == best.id
         else { return nil }
         self = best
-        if written == "$", dollarSign == .pesos { id = "peso" }
+        if written == "$", dollarSignIsPeso { id = "peso" }
     }
 
     init?(_ text: String, in language: SpokenLanguage) {
@@ -83,6 +56,8 @@ struct Currency {
             Self.idsByName[Self.key(written)] != nil && !written.contains(".")
             && language.canSpeak(written)
         if isWord, !isOne || translated == nil { return written }
+        // A voice would read the sign as dollars.
+        if translated == nil, written == "$", id == "peso" { return isOne ? "peso" : "pesos" }
         return translated ?? (isShared || written == "€" ? written : Spelling.characters(id))
     }
 

@@ -17,14 +17,12 @@ struct DecimalNumber: Equatable {
         return (integer, DecimalNumber(grouped: text[..<mark], fraction: text[mark...].dropFirst()))
     }
 
-    /// The value under a rare grouping: `1'250.000` in Latin America, and `1,0000` in East Asia.
-    static func rareInteger(_ text: Substring, mayGroupByFour: Bool) -> DecimalNumber? {
+    /// Whether the text may be a whole number: `1'250.000` in Latin America, and `1,0000` in East Asia.
+    static func hasRareGrouping(_ text: Substring, mayGroupByFour: Bool) -> Bool {
         let groups = text.split { !$0.isDigit }
-        let isGrouped =
-            text.contains("'") && groups.last?.count == 3
+        return text.contains("'") && groups.last?.count == 3
             || mayGroupByFour && text.contains(",") && groups.count == 2 && groups[0].count <= 4
                 && groups[1].count == 4 && text.first != "0"
-        return isGrouped ? DecimalNumber(grouped: text.filter(\.isDigit)[...], fraction: "") : nil
     }
 
     private init?(grouped text: Substring, fraction: Substring) {

@@ -3,6 +3,11 @@ package import Verification
 /// What a prompt's variable holds.
 package enum VariableKind: String, CaseIterable, Sendable {
     case money, name, characters, text
+
+    /// The kind of a variable in a flow that declares none.
+    package init(ofUndeclared name: String) {
+        self = name == "amount" ? .money : name == "payee" ? .name : .text
+    }
 }
 
 /// Rewrites the values of variables as text that has one reading, whatever the voice.
@@ -18,42 +23,30 @@ package struct Pronouncer: Sendable {
 
     /// As in a SEPA transfer.
     private static let maxNameLength = 70
+    private static let pesoCountries = ["ar", "cl", "co", "cu", "do", "mx", "uy"]
 
     private let language: SpokenLanguage
-    private let dollarSign: DollarSign
+    private let dollarSignIsPeso: Bool
     private let decimalMark: Character?
 
-    /// `language` is the prompt's, `requested` the open's, and `others` those that it could have got instead.
-    package init(
-        language tag: String,
-        requested: String? = nil,
-        others: [String] = [],
-        decimalMark: Character? = nil
-    ) {
+    /// `language` is the prompt's, and `flowLanguage` the flow's own, if the prompt is a translation.
+    ///
+    /// Only the flow's own language says what a bare `$` means. A backend writes the same amount for every customer,
+    /// so the customer's language must not change the currency.
+    package init(language tag: String, flowLanguage: String? = nil, decimalMark: Character? = nil) {
         (language, self.decimalMark) = (SpokenLanguage(tag), decimalMark)
-        dollarSign = DollarSign(
-            prompt: language,
-            caller: requested.map(SpokenLanguage.init) ?? language,
-            others: others.map(SpokenLanguage.init)
-        )
+        dollarSignIsPeso = Self.pesoCountries.contains(SpokenLanguage(flowLanguage ?? tag).region)
     }
 
-    /// Adds the spoken words and any warning; `kind` is `nil` in a flow that declares no variables.
-    package func pronounce(_ variable: Variable, as kind: VariableKind?) throws(Refusal) -> Variable
+    /// Adds the spoken words.
+    package func pronounce(_ variable: Variable, as kind: VariableKind) throws(Refusal) -> Variable
     {
         var (variable, words) = (variable, variable.value)
         let text = Self.normalized(words)
         switch kind {
-        case nil where variable.name == "amount", .money:
+        case .money:
             guard let decimalMark else { throw Refusal("needs the flow's decimal_mark") }
-            let amount = try Amount(
-                text,
-                decimalMark: decimalMark,
-                in: language,
-                dollarSign: dollarSign
-            )
-            if kind != nil { try amount.requireKnownCurrency() }
-            (words, variable.warning) = (amount.words, amount.warning)
+            words = try amount(text, decimalMark: decimalMark).words
         case .name:
             guard text.count <= Self.maxNameLength else {
                 throw Refusal(
@@ -65,9 +58,7 @@ package struct Pronouncer: Sendable {
         case .characters:
             try requireSpeakable(text, example: "DE89 3704")
             words = Spelling.characters(language.readable(text), naming: Vocabulary(language))
-        case nil where variable.name == "payee" && words.contains(where: \.isAlphanumeric):
-            words = Spelling.name(language.readable(text))
-        case .text, nil: break
+        case .text: break
         }
         if words != variable.value { variable.spoken = words }
         return variable
@@ -85,14 +76,18 @@ package struct Pronouncer: Sendable {
     func isAmount(_ variable: Variable, declaredMoney: Set<String>?) -> Bool {
         let text = Self.normalized(variable.value)
         let words = text.split { !$0.isLetter && !$0.isCurrencySymbol }
-        // Either mark accepts the same texts.
-        let amount = try? Amount(text, decimalMark: ".", in: language, dollarSign: dollarSign)
+        // An attempt does not record the decimal mark either.
+        let amount = ".,".compactMap { try? self.amount(text, decimalMark: $0) }.first
         let hasCurrency = amount?.hasCurrency == true || words.contains { isCurrency(String($0)) }
         if variable.name == "amount" || hasCurrency { return true }
         if let declaredMoney { return declaredMoney.contains(variable.name) }
         // Without the declarations, whatever an open would accept as money is checked.
         guard let amount else { return false }
-        return !amount.hasUnknownText && (variable.spoken != nil || amount.words == text)
+        return variable.spoken != nil || amount.words == text
+    }
+
+    private func amount(_ text: String, decimalMark: Character) throws(Refusal) -> Amount {
+        try Amount(text, decimalMark: decimalMark, in: language, dollarSignIsPeso: dollarSignIsPeso)
     }
 
     private func requireSpeakable(_ text: String, example: String) throws(Refusal) {

@@ -4,7 +4,6 @@ package struct Observation: Hashable, Sendable {
         /// `provider` is `nil` if the attempt had no call; the time is counted from its open.
         case decided(AttemptState, provider: String?, milliseconds: UInt64)
         case fraudReported
-        case openedWithWarning
         indirect case disputed(AttemptID, outcome: AttemptState, Dispute)
     }
 

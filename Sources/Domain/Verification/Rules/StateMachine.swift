@@ -378,9 +378,6 @@ package struct StateMachine: ~Copyable {
         willChange(position)
         deadlines.set(attempts.read(position) { $0.deadline }, of: position)
         counters.open()
-        if open.variables.contains(where: { $0.warning != nil }) {
-            observe({ _ in .openedWithWarning }, of: position)
-        }
         foldAttempt(at: position)
         return .opened(isNew: true, attempts.read(position) { $0.openedView })
     }

@@ -2,7 +2,7 @@
 package struct Variable: Hashable, Sendable {
     /// Why the spoken amount may not be the intended one.
     ///
-    /// New opens get only `otherNotation` and `noMinorUnit`; the others are in stored attempts.
+    /// Only earlier releases accepted such amounts. Their opens are stored with the warning, which a repeat must show.
     package enum Warning: UInt8, Sendable {
         case assumedThousands = 1
         case unreadable, otherNotation, assumedDollars, noMinorUnit

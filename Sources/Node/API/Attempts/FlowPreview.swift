@@ -4,7 +4,6 @@ import Verification
 /// The prompts of a flow in the words that an open with these variables would give them.
 package struct FlowPreview {
     package let language: String
-    package let warnings: [String]
     package let prompts: [(setting: String, text: String, recording: String)]
 
     /// A variable that is not given stays in braces.
@@ -14,7 +13,7 @@ package struct FlowPreview {
         let configured = ConfiguredFlow(settings)
         let flow = configured.definition(in: language)
         let (reader, used) = (
-            VariableReader(flow: flow, configured: configured, language: language),
+            VariableReader(flow: flow, configured: configured),
             configured.variables(of: flow)
         )
         for (name, value) in given {
@@ -35,7 +34,7 @@ package struct FlowPreview {
         func sample(_ length: UInt8) -> String {
             (0..<length).map { "\($0 % 8 + 1)" }.joined(separator: ", ")
         }
-        (self.language, warnings) = (flow.language, variables.compactMap(\.warningText))
+        self.language = flow.language
         prompts = flow.audiblePrompts.map { prompt, setting in
             let text = flow.words(
                 prompt,

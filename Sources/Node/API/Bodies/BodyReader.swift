@@ -84,11 +84,8 @@ package struct BodyReader {
         if !isRepeat {
             do throws(Problem) {
                 try body.refuseUnsetValues(attempt: attempt)
-                variables = try VariableReader(
-                    flow: definition,
-                    configured: configured,
-                    language: body.language
-                ).read(variables)
+                variables = try VariableReader(flow: definition, configured: configured)
+                    .read(variables)
             } catch {
                 // Another node may have accepted this open, which would make it a repeat.
                 var problem = error

@@ -6,16 +6,15 @@ import Verification
 struct VariableReader {
     let flow: FlowDefinition
     let configured: ConfiguredFlow
-    /// The open's, which can differ from that of the flow's nearest translation.
-    let language: String?
 
     func read(_ variables: [Variable]) throws(Problem) -> [Variable] {
         let used = configured.variables(of: flow)
         if used.isEmpty, variables.isEmpty { return [] }
         let kinds = configured.variableKinds
+        func kind(of name: String) -> VariableKind { kinds?[name] ?? .init(ofUndeclared: name) }
         for name in used where !variables.contains(where: { $0.name == name && !$0.value.isBlank })
         {
-            let form = kinds?[name] == .money ? "; it is money, such as 250 EUR" : ""
+            let form = kind(of: name) == .money ? "; it is money, such as 250 EUR" : ""
             throw .invalid(field: "variables.\(name)", "is required by the flow's prompts\(form)")
         }
         if variables.contains(where: { $0.name == "payee" && UnsetValue.matches($0.value) }) {
@@ -24,7 +23,7 @@ struct VariableReader {
         // The proof binds every variable, so the payer must hear those that the flow promises to speak.
         let names = variables.map(\.name)
         let unheard =
-            flow.hasFullPrompt || kinds != nil
+            flow.kind == .approve || flow.hasFullPrompt || kinds != nil
             ? names.filter { !used.contains($0) } : flow.unheardPaymentVariables(among: names)
         if let name = unheard.first {
             throw .invalid(
@@ -34,17 +33,15 @@ struct VariableReader {
             )
         }
         guard !used.isEmpty else { return variables }
-        let all = ([configured.definition] + configured.translations).map(\.language)
         let pronouncer = Pronouncer(
             language: flow.language,
-            requested: language,
-            others: flow.language == configured.definition.language ? [] : all,
+            flowLanguage: configured.definition.language,
             decimalMark: configured.decimalMark
         )
         return try variables.map { variable throws(Problem) in
             guard used.contains(variable.name) else { return variable }
             do throws(Pronouncer.Refusal) {
-                return try pronouncer.pronounce(variable, as: kinds?[variable.name])
+                return try pronouncer.pronounce(variable, as: kind(of: variable.name))
             } catch {
                 throw .invalid(field: "variables.\(variable.name)", error.reason)
             }
@@ -53,7 +50,7 @@ struct VariableReader {
 }
 
 extension Variable {
-    /// Repeated opens get these bytes again, so a released text must stay, also where new opens are refused.
+    /// Repeated opens get these bytes again, so the texts of earlier releases must stay, although new opens get none.
     var warningText: String? {
         guard let warning else { return nil }
         let text =

@@ -49,17 +49,33 @@ extension FlowSettings {
 
     /// A flow in which one fixed key passes must say what it does about mailboxes.
     ///
-    /// The suggested line is `on_machine`, because `drawn_digits` also needs other prompts.
+    /// The message has no line to paste: `drawn_digits` also needs other prompts, and `on_machine` is not safe.
     func checkMailboxes(_ fields: FieldReader) {
-        guard kind == .approve || kind == .speak, !fields.has("drawn_digits") else { return }
+        guard kind == .approve || kind == .speak else { return }
+        guard !fields.has("drawn_digits"), !fields.has("on_machine") else { return }
         let effect = kind == .approve ? "approve" : "hear the code"
+        fields.report(
+            "drawn_digits",
+            "is missing: a mailbox that plays a key's tone would \(effect). "
+                + "Use drawn_digits: 3, and speak {drawn_digits} in your own prompt and entry_prompt. "
+                + "A flow that must keep one key states on_machine instead, which stops no undetected mailbox"
+        )
+    }
+
+    /// A `code` flow whose request has a variable must say whether a caller may type over it.
+    ///
+    /// The suggested value changes nothing, so it can be pasted before an upgrade. `true` also refuses some opens.
+    func checkInterruptions(_ fields: FieldReader) {
+        let requested = ([definition] + translations).flatMap {
+            PromptTemplate.variables(of: $0, in: [.first])
+        }
+        guard kind == .code, let name = requested.first else { return }
         fields.require(
-            "on_machine",
-            suggesting: #""hangup""#,
-            because: "a mailbox that plays a key's tone would \(effect). "
-                + "drawn_digits: 3 prevents that, with prompts that speak them. "
-                + #"State "continue" for an IVR with its own "press 1"; "#
-                + "the following stops only mailboxes that the carrier detects"
+            "full_prompt",
+            suggesting: "false",
+            because:
+                "a keypress cuts the prompt off, so a caller can verify without hearing {\(name)}. "
+                + "The recommended value is true, which speaks the whole prompt first. The following keeps the risk"
         )
     }
 

@@ -139,6 +139,7 @@ extension FlowSettings {
         flow.checkPaymentVariables(fields)
         flow.checkAmounts(fields)
         flow.checkMailboxes(fields)
+        flow.checkInterruptions(fields)
         flow.protections = FlowProtections(reading: fields, guessLimits: guessLimits)
         if flow.protections.limits.fraudLockSeconds > 0, flow.definition.fraudKey == nil {
             fields.document.warn(

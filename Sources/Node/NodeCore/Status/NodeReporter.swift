@@ -95,7 +95,7 @@ package final class NodeReporter {
                 guard beganLater || cause == .notPlaced else { continue }
                 flows[observation.flow, default: RecentResults()].failed(cause.name, at: time)
             case .disputed(let attempt, _, _): disputes[observation.flow] = (attempt, time)
-            case .fraudReported, .openedWithWarning: break
+            case .fraudReported: break
             }
         }
     }

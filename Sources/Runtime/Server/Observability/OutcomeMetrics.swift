@@ -15,7 +15,6 @@ package struct OutcomeMetrics {
         /// By state.
         var durations = states.map { _ in CallHistogram() }
         var fraudReports: UInt64 = 0
-        var warnedOpens: UInt64 = 0
         var disputes: UInt64 = 0
         var causes: [OutcomeCause: UInt64] = [:]
     }
@@ -66,7 +65,6 @@ package struct OutcomeMetrics {
         switch observation.event {
         // `DisputeReporter` chooses the node that counts it.
         case .disputed: break
-        case .openedWithWarning: flows[flow].warnedOpens += 1
         case .fraudReported: flows[flow].fraudReports += 1
         case .decided(let state, let provider, let milliseconds):
             guard let state = Self.states.firstIndex(of: state) else { return }
@@ -117,12 +115,6 @@ package struct OutcomeMetrics {
             "Reports of another outcome than the decided one, under this node's leadership; sum over the nodes.",
             by: "flow",
             flows.map { ($0.name, $0.disputes) }
-        )
-        text.counter(
-            "verdict_amount_warnings_total",
-            "Opens with a warning about an ambiguous amount, under this node's leadership; sum over the nodes.",
-            by: "flow",
-            flows.map { ($0.name, $0.warnedOpens) }
         )
     }
 

@@ -18,6 +18,7 @@ struct OpenFlowTests {
         lines[21] = """
             app: { kind: 'confirm' }, otp: { kind: 'speak', on_machine: 'continue', digits: 8 },
             payment: { kind: 'approve', on_machine: 'continue', decimal_mark: '.', prompt: 'Pay {amount}? Press {approve_key}.' },
+            gift: { kind: 'approve', on_machine: 'continue', decimal_mark: '.', prompt: 'Give {amount} to {to}?' },
             transfer: { kind: 'code', decimal_mark: '.', full_prompt: true, fraud_key: '9', prompt: 'Pay {amount}?' },
             strict: {
               kind: 'code', full_prompt: true, fraud_key: '9', agent_key: '0', agent_url: 'https://bank.example/ivr/agent',
@@ -168,7 +169,7 @@ struct OpenFlowTests {
 
     @Test("variables are sorted, so that their order does not make another open")
     func variables() throws {
-        let body = #"{"flow": "payment", "variables": {"to": "<é>", "amount": "5"}}"#
+        let body = #"{"flow": "gift", "variables": {"to": "<é>", "amount": "5"}}"#
         let opening = try open(body)
         #expect(
             opening.open.variables == [
