@@ -1,7 +1,7 @@
-"""Upgrades a cluster from an earlier release's plain `verdict init` under load, and rolls it back.
+"""Upgrades a cluster from an earlier release's `verdict init` under load, and rolls it back.
 
-The files get only the lines that the new `check-config` prints. The argument is a build of that release, and
-VERDICT_BINARY is the new build.
+Beside the sample flows, the cluster has some of an operator's own. The files get only the lines that the new
+`check-config` prints. The argument is a build of that release, and VERDICT_BINARY is the new build.
 """
 
 import contextlib
@@ -24,10 +24,16 @@ from typing import Any
 
 from missing_lines import check_config, paste
 
-from cluster import NODES, Cluster, free_base_port, temporary, wait_until
+from cluster import NODES, Cluster, free_base_port, substitute, temporary, wait_until
 
-# The files of later releases lack no line.
-LAST_WITHOUT_SAFE_DEFAULTS = (0, 10, 0)
+# The release whose files and opens are described here.
+RELEASE = (0, 11, 0)
+REQUEST = "You are paying {amount} to {payee}."
+OWN_FLOWS = {
+    "told": {"kind": "code", "decimal_mark": ".", "prompt": REQUEST, "languages": {"es-MX": {"prompt": REQUEST}}},
+    "bare": {"kind": "approve", "on_machine": "hangup"},
+}
+MISSING = ["flows.told.full_prompt: false,"]
 CODE = "482913"
 PAYMENT = {"amount": "12.50 EUR", "payee": "Acme"}
 LOGIN = {"flow": "login", "challenge": {"digits": CODE}}
@@ -35,18 +41,21 @@ LOGIN = {"flow": "login", "challenge": {"digits": CODE}}
 CALLS: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
     "login": (LOGIN, {"event": "digits", "sequence": 1, "digits": CODE}),
     "app": ({}, {"event": "outcome", "outcome": "verified"}),
-    "payment": ({"variables": PAYMENT}, {"event": "digits", "sequence": 1, "digits": "1"}),
+    "payment": ({"variables": PAYMENT}, {"event": "digits", "sequence": 1}),
+    "told": (LOGIN | {"variables": PAYMENT}, {"event": "digits", "sequence": 1, "digits": CODE}),
+    "bare": ({}, {"event": "digits", "sequence": 1, "digits": "1"}),
     "transfer": (LOGIN | {"variables": PAYMENT}, {"event": "digits", "sequence": 1, "digits": CODE}),
 }
 # By attempt: the field for which the new build refuses such an open, and its body.
 REFUSED: dict[str, tuple[str, dict[str, Any]]] = {
-    "undefined": ("attempt", LOGIN | {"subject": "ann"}),
-    "unset-subject": ("subject", LOGIN | {"subject": "undefined"}),
-    "unspoken-amount": ("variables.amount", LOGIN | {"subject": "bob", "variables": {"amount": "5 EUR"}}),
-    "unset-amount": (
-        "variables.amount",
-        {"flow": "payment", "subject": "eve", "variables": PAYMENT | {"amount": "undefined"}},
-    ),
+    attempt: (f"variables.{name}", {"flow": flow, "subject": attempt, "variables": others | {name: value}})
+    for attempt, flow, others, name, value in [
+        ("other-text", "told", PAYMENT, "amount", "5k"),
+        ("other-script", "told", PAYMENT, "payee", "王伟"),
+        ("unspoken", "bare", {}, "total", "9000 EUR"),
+        ("no-minor-unit", "payment", PAYMENT, "amount", "12.500 JPY"),
+        ("other-notation", "payment", PAYMENT, "amount", "8,85 EUR"),
+    ]
 }
 
 
@@ -67,7 +76,9 @@ class Deployment(Cluster):
         self.environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         init = ["init", "--cluster", "prod", "--http-port", str(self.port), "--peer-port", str(self.port + 1000)]
         init += [f"--node=region-{node}={host(node)}" for node in NODES]
-        subprocess.run([old, *init, "--dir", directory], stdout=subprocess.DEVNULL, check=True)
+        subprocess.run([old, *init, "--decimal-mark", ".", "--dir", directory], stdout=subprocess.DEVNULL, check=True)
+        for path in map(self.configuration, NODES):
+            path.write_text(substitute(path.read_text(), {"flows: {": f"flows: {json.dumps(OWN_FLOWS)[:-1]},"}))
         self.file = json.loads((directory / "cluster.json").read_text())
         self.tls = ssl.create_default_context(cafile=directory / "ca.pem")
         self.releases = dict.fromkeys(NODES, old)
@@ -137,8 +148,9 @@ class Load:
             first, second, third = ([NODES[(number + step + n) % 3] for n in range(3)] for step in range(3))
             self.cluster.accepted(first, "PUT", f"attempts/{name}", opening | {"flow": flow, "subject": name})
             callbacks = f"attempts/{name}/callbacks"
-            self.cluster.accepted(second, "POST", callbacks, {"event": "answered", "call": name})
-            result = self.cluster.accepted(third, "POST", callbacks, deciding | {"call": name})
+            asked = self.cluster.accepted(second, "POST", callbacks, {"event": "answered", "call": name})
+            drawn = {"digits": asked["next"]["drawn_digits"]} if flow == "payment" else {}
+            result = self.cluster.accepted(third, "POST", callbacks, deciding | drawn | {"call": name})
             assert result["state"] == "verified", result
             self.verified[flow] += 1
 
@@ -166,17 +178,27 @@ class Load:
             caller.result()
 
 
-def edit_and_reload(cluster: Deployment) -> None:
+def edit_and_reload(cluster: Deployment, load: Load) -> None:
     for node in NODES:
         added = paste(cluster.binary, cluster.configuration(node))
-        assert added, "the new build accepts the old file as it is"
+        assert added == MISSING, added
         print(f"node {node} gets", *added, flush=True)
         old = check_config(cluster.old, cluster.configuration(node))
         assert old.returncode == 0, old.stdout
         cluster.reload(node)
-        # The finding must appear in between, or its absence later would show nothing.
-        if node != NODES[-1]:
-            wait_until("the configurations differ", cluster.differs)
+        load.go_on()
+        assert not cluster.differs(), "the pasted lines have changed something"
+
+
+def check_comparison(cluster: Deployment) -> None:
+    """A real difference must be found, or the absence of that finding would show nothing."""
+    path = cluster.configuration(1)
+    text = path.read_text()
+    path.write_text(substitute(text, {"full_prompt: false": "full_prompt: true"}))
+    cluster.reload(1)
+    wait_until("the configurations differ", cluster.differs)
+    path.write_text(text)
+    cluster.reload(1)
     wait_until("the configurations are equal again", lambda: not cluster.differs())
 
 
@@ -195,7 +217,7 @@ def check_stored(cluster: Deployment) -> None:
     """The new build refuses such opens, but still reads, finds and erases the stored ones."""
     nodes = list(NODES)
     for attempt, (field, body) in REFUSED.items():
-        status, text = cluster.send(nodes, "PUT", "attempts/" + ("null" if field == "attempt" else "another"), body)
+        status, text = cluster.send(nodes, "PUT", "attempts/another", body)
         assert (status, json.loads(text).get("field")) == (400, field), (attempt, status, text)
 
         path, subject = f"attempts/{attempt}", body["subject"]
@@ -204,33 +226,37 @@ def check_stored(cluster: Deployment) -> None:
         found = cluster.accepted(nodes, "GET", search, role="read")["attempts"]
         assert [item["attempt"] for item in found] == [attempt], found
         cluster.accepted(nodes, "POST", f"{path}/callbacks", {"event": "cancel"})
-        erased = f"subjects/{subject}" if field == "subject" else path
-        cluster.accepted(nodes, "POST", f"{erased}/erase", role="operate")
+        cluster.accepted(nodes, "POST", f"{path}/erase", role="operate")
         rest = cluster.accepted(nodes, "GET", path, role="read")
         assert rest["erased"] and "subject" not in rest, rest
         assert not cluster.accepted(nodes, "GET", search, role="read")["attempts"]
 
 
 def check(cluster: Deployment) -> None:
-    cluster.start(*NODES)
+    for node in NODES:
+        cluster.launch(node)
+    bootstrap = [cluster.old, "bootstrap", "--cluster", str(cluster.directory / "cluster.json")]
+    subprocess.run(bootstrap, env=cluster.environment, check=True)
+    cluster.start()
     firsts = {}
     for attempt, (_, body) in REFUSED.items():
         status, firsts[attempt] = cluster.send(list(NODES), "PUT", f"attempts/{attempt}", body)
         assert status == 201, (attempt, status, firsts[attempt])
     load = Load(cluster)
     with load.running():
-        edit_and_reload(cluster)
+        edit_and_reload(cluster, load)
         replace_all(cluster, load, cluster.binary, firsts)
         check_stored(cluster)
         replace_all(cluster, load, cluster.old, {})
+    check_comparison(cluster)
     errors = re.findall(".*level=error.*", "".join(log.read_text() for log in cluster.directory.glob("*.log")))
     assert not errors, errors
     print(f"None of {load.verified.total()} opens was refused, and all were verified: {dict(load.verified)}")
 
 
 def main(old: str) -> None:
-    if version(old) > LAST_WITHOUT_SAFE_DEFAULTS:
-        print("This release's files lack no line.")
+    if version(old) != RELEASE:
+        print(f"Skipped: this check has the files and opens of release {'.'.join(map(str, RELEASE))}.")
         return
     with temporary(lambda directory: Deployment(directory, old)) as cluster:
         check(cluster)
