@@ -76,6 +76,76 @@ struct ReachTests {
         }
     }
 
+    private func movesToReach(in cluster: Cluster) -> Int {
+        cluster.notices.count {
+            if case .placement(.movesToReach) = $0.notice { true } else { false }
+        }
+    }
+
+    /// Nodes with long timeouts ping each other only twice a second.
+    ///
+    /// Node 1 has a long timeout too, until it learns all round trips. Its timeout then falls below the pause between
+    /// two pings, just as it becomes the leader.
+    @Test(
+        "a new leader does not take the pause between two pings for a cut",
+        arguments: [100, 200]
+    )
+    func pauseBetweenPings(offset: Int) throws {
+        let cluster = try Cluster { configuration in
+            configuration.timing = TimingSettings()
+            configuration.placement = PlacementSettings()
+            configuration.raft.electionTimeout = .seconds(3)
+            if configuration.raft.node != NodeID(2) {
+                configuration.timing?.fixedElectionTimeout = .seconds(3)
+            }
+        }
+        func timeout() -> UInt64? { cluster.look(1) { $0.raft.timing.electionTimeout } }
+        cluster.intercept = { _, to, message in
+            if case .roundTrips = message, to == 1 { nil } else { message }
+        }
+        cluster.run(for: .seconds(8))
+        try cluster.elect(0)
+        // From now on nodes 1 and 2 ping at the same moment, so each reports a whole pause. Node 0 pings a little later.
+        for (node, pause) in [1000 + offset, 1000, 1000].enumerated() {
+            cluster.members[node].process?.busyUntil = cluster.now.advanced(
+                by: .milliseconds(pause)
+            )
+        }
+        cluster.run(for: .milliseconds(4950))
+        cluster.intercept = { $2 }
+        cluster.run(for: .milliseconds(70 + offset))
+        #expect(timeout() == 3_000_000_000)
+        cluster.with(0) { _ = $0.transferLeadership(to: cluster.members[1].id, at: cluster.now) }
+        cluster.run(for: .milliseconds(50))
+        #expect(timeout() == 400_000_000)
+        cluster.run(for: .seconds(3))
+        #expect(movesToReach(in: cluster) == 0 && cluster.leader == 1)
+    }
+
+    @Test("a new leader hands over at once for a cut that is older than its term")
+    func oldCut() throws {
+        let cluster = try regions()
+        try cluster.elect(1)
+        cut(0, 2, cluster)
+        cluster.run(for: .seconds(5))
+        cluster.with(1) { _ = $0.transferLeadership(to: cluster.members[0].id, at: cluster.now) }
+        cluster.run(for: .milliseconds(300))
+        #expect(movesToReach(in: cluster) == 1 && cluster.leader == 1)
+    }
+
+    @Test("a new leader notices a cut that begins with its term", arguments: [false, true])
+    func newCut(isOneWay: Bool) throws {
+        let cluster = try regions()
+        try cluster.elect(1)
+        cluster.run(for: .seconds(5))
+        try cluster.elect(0)
+        cluster.intercept = { from, to, message in
+            (from, to) == (0, 2) || (from, to) == (2, 0) && !isOneWay ? nil : message
+        }
+        cluster.run(for: .milliseconds(800))
+        #expect(movesToReach(in: cluster) == 1 && cluster.leader == 1)
+    }
+
     @Test("whichever ways are cut among three, leadership comes to rest where most can decide")
     func allCuts() throws {
         let ways = [(0, 1), (1, 0), (0, 2), (2, 0), (1, 2), (2, 1)]

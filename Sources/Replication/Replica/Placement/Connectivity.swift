@@ -72,18 +72,32 @@ struct Connectivity {
 
     /// Since when this leader and a voter do not hear each other, one or both; `nil` if they do, or not
     /// for long enough to tell.
-    func silentSince(_ voter: NodeID, replyTimeout: UInt64) -> Instant? {
+    ///
+    /// The timeout suits a link that carries this leader's heartbeats. Before `leadsSince`, the link carried only
+    /// pings, at a pace that followed other timeouts. So up to one `pingInterval` of the silence before then does not
+    /// count. Otherwise a leader whose timeout has just fallen would take the pause between two pings for a cut.
+    func silentSince(
+        _ voter: NodeID,
+        replyTimeout: UInt64,
+        leadsSince: Instant,
+        pingInterval: Duration
+    ) -> Instant? {
         guard let peer = peers[voter] else { return nil }
+        let patience = peers.cuts.silenceOfCut(timeout: replyTimeout, at: now)
+        func isCut(from start: Instant, to end: Instant) -> Bool {
+            let expected = max(start, min(leadsSince, start.advanced(by: pingInterval)))
+            return end.nanoseconds(since: expected) >= patience
+        }
         // One that was never heard has been silent since this process began.
         let heard = peer.lastHeardAt ?? startedAt
-        let patience = peers.cuts.silenceOfCut(timeout: replyTimeout, at: now)
-        if now.nanoseconds(since: heard) >= patience { return heard }
+        if isCut(from: heard, to: now) { return heard }
         // It is heard, and says that it does not hear this node.
         guard let silence = peer.freshReport(at: now)?[node]?.silence else { return nil }
         let age = UInt64(silence) * 1_000_000
         let reported = peer.reportedAt.nanoseconds
-        guard age >= patience, reported > age else { return nil }
-        return Instant(nanoseconds: reported - age)
+        guard reported > age else { return nil }
+        let start = Instant(nanoseconds: reported - age)
+        return isCut(from: start, to: peer.reportedAt) ? start : nil
     }
 
     /// Whether a peer and another voter hear each other, by reports of messages after `earliest`, in nanoseconds.

@@ -47,6 +47,9 @@ struct LeaderPlacement {
     private let settings: PlacementSettings?
     /// Only with derived timers are pings frequent enough to tell who hears whom.
     private let knowsReach: Bool
+    /// The longest interval between two pings.
+    private let pingInterval: Duration
+    private var leaderChangedAt = Instant(nanoseconds: 0)
     private var policy: PlacementPolicy
     private var watch = PreferenceWatch()
     /// Keeps apart moves to a node that hears more of the others.
@@ -58,6 +61,7 @@ struct LeaderPlacement {
     init(_ configuration: ReplicaConfiguration) {
         settings = configuration.placement
         knowsReach = configuration.timing != nil
+        pingInterval = configuration.pingInterval
         policy = PlacementPolicy(configuration.placement ?? PlacementSettings())
     }
 
@@ -69,6 +73,11 @@ struct LeaderPlacement {
 
     /// A new leader or new members void what was measured.
     mutating func forgetCandidate() { policy.interrupt() }
+
+    mutating func leaderChanged(at now: Instant) {
+        leaderChangedAt = now
+        forgetCandidate()
+    }
 
     /// Returns true once in each review interval, when the round trips are to be reviewed.
     mutating func startReviewIfDue(at now: Instant) -> Bool {
@@ -164,8 +173,16 @@ struct LeaderPlacement {
         let now = links.now
         guard knowsReach, reachBackoff.allows(at: now), Self.canTransfer(raft) else { return nil }
         let timeout = raft.timing.replyTimeout
+        let silentSince = { [leaderChangedAt, pingInterval] (voter: NodeID) in
+            links.silentSince(
+                voter,
+                replyTimeout: timeout,
+                leadsSince: leaderChangedAt,
+                pingInterval: pingInterval
+            )
+        }
         let voters = raft.membership.voters.filter { $0 != links.node && links.isWithinReach($0) }
-        let lost = voters.filter { links.silentSince($0, replyTimeout: timeout) != nil }
+        let lost = voters.filter { silentSince($0) != nil }
         guard !lost.isEmpty, lost.count < voters.count else { return nil }
         let margin = links.roundTrips.longest / 2 + Self.reportMargin
         let recently =
@@ -180,7 +197,7 @@ struct LeaderPlacement {
             else { continue }
             let reachesAll = voters.allSatisfy { other in
                 if other == voter.node { return true }
-                let since = links.silentSince(other, replyTimeout: timeout)
+                let since = silentSince(other)
                 let earliest = since.map { $0.nanoseconds + margin } ?? recently
                 return links.areLinked(peer, other, after: earliest, isSilent: since != nil)
             }

@@ -66,7 +66,7 @@ extension ReplicaNode {
     }
 
     mutating func leaderChanged(_ leader: NodeID?, at now: Instant) {
-        placement.forgetCandidate()
+        placement.leaderChanged(at: now)
         electionTimers.leaderChanged(leader)
         followRoundTrips(at: now)
     }
