@@ -55,6 +55,8 @@ struct PlaceholderKeyTests {
                 #"{"event":"digits","digits":"111111"}"#,
                 key: key
             )
+            let short = #"{"event":"digits","call":"c","digits":"11"}"#
+            #expect(try cluster.report("va_1", short, key: key).status == 400)
             #expect(bare.status == 400 && bare.text.contains("placeholder"), "\(bare.text)")
         }
     }
@@ -68,15 +70,18 @@ struct PlaceholderKeyTests {
         }
     }
 
-    @Test("loses no outcome and no fraud report")
-    func reports() throws {
+    @Test(
+        "loses no outcome and no fraud report",
+        arguments: [entry("9#", sequence: 1), #"{"event":"digits","call":"c","digits":"9#"}"#]
+    )
+    func reports(fraudKey: String) throws {
         try withCluster(nodes: 1, starts: false) { cluster in
             try cluster.start(flows: "pin: { kind: 'code', full_prompt: true, fraud_key: '9' }")
             for attempt in ["va_1", "va_2"] {
                 try cluster.begin(attempt, flow: "pin")
                 try cluster.report(attempt, #"{"event":"answered","call":"c"}"#, key: "undefined")
             }
-            let fraud = try cluster.report("va_1", entry("9#", sequence: 1), key: "undefined")
+            let fraud = try cluster.report("va_1", fraudKey, key: "undefined")
             #expect(fraud.text.contains(#""fraud_reported":true"#), "\(fraud.text)")
             try cluster.report(
                 "va_2",

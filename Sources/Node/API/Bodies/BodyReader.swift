@@ -241,7 +241,9 @@ package struct BodyReader {
     ) throws(Problem) -> (callback: Callback, digits: Secret?, isEmptyEntry: Bool) {
         let body = try CallbackBody(FormBody.parse(request, withQueryOf: CallbackBody.members))
         let chosen = try BodyReader.idempotencyKey(request.headers)
-        try body.check(hasKey: chosen != nil)
+        // A sender that relies on its key sends no sequence, and a placeholder there must not lose a fraud report.
+        let isExcused = request.headers.count("idempotency-key") > 0 && body.mayReportFraud
+        try body.check(hasKey: chosen != nil || isExcused)
         var callback = Callback(
             attempt: attempt,
             key: chosen ?? BodyReader.derivedKey(body),
@@ -304,7 +306,7 @@ package struct BodyReader {
     /// The key that the caller chose, with or without quotes; `nil` if there is no such header.
     ///
     /// A placeholder counts as no key: every entry would share it, and a wrong PIN would repeat the right one. Refusing
-    /// it instead would lose outcomes and fraud reports, whose fields identify them without a key.
+    /// it instead would lose outcomes and fraud reports.
     static func idempotencyKey(_ headers: Headers) throws(Problem) -> CallbackKey? {
         guard let value = headers.firstBytes("idempotency-key") else { return nil }
         guard headers.count("idempotency-key") == 1 else {

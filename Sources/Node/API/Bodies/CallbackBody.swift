@@ -64,6 +64,12 @@ struct CallbackBody {
         "an RFC 3339 time with its offset, in the years 1970 to 9999, such as "
         + "2026-11-03T11:04:00+01:00 or 2026-11-03T10:04:00Z"
 
+    /// Whether a call has entered a single key, with or without a final `#`.
+    var mayReportFraud: Bool {
+        guard call != nil, let digits = digits?.utf8 else { return false }
+        return digits.count == 1 || digits.count == 2 && digits.last == UInt8(ascii: "#")
+    }
+
     /// Checks each member by itself and against the event.
     func check(hasKey: Bool) throws(Problem) {
         if let call, !CallID.isValid(call.utf8) {
