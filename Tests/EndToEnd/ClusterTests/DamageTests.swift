@@ -269,6 +269,11 @@ extension ClusterTests {
                 for node in [1, 2] { cluster.kill(node) }
                 try files.change(1) { $0 = older }
                 try FileManager.default.removeItem(atPath: files.directory + "/PROMISE")
+                let report = try cluster.command("inspect", files.directory)
+                #expect(
+                    report.status == 1 && report.output.contains("verdict readmit"),
+                    "\(report)"
+                )
                 for node in [2, 3] { try cluster.start(node) }
                 try cluster.awaitLog("PROMISE is missing or corrupt", at: 2)
                 try cluster.awaitCondition("excluded", at: 2)

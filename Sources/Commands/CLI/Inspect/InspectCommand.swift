@@ -116,6 +116,11 @@ package enum InspectCommand {
                 at: 0
             )
         }
+        if inspection.identity?.isFormed == true, !names.contains(where: LogInspection.isPromise) {
+            let what =
+                "the file is missing: unless this node is the only voter, it will need verdict readmit"
+            damage.append(LogInspection.Damage(file: "PROMISE", offset: 0, what: what))
+        }
         Terminal.print(
             arguments.has("--json")
                 ? document(inspection, state, intake, damage)

@@ -19,6 +19,7 @@ package enum VoteRecordLoss {
             try isLost(in: LogDirectory(on: &disk, configuration), on: &disk)
         else { return false }
         file.identity.leaveCluster(as: fresh)
+        // Starts are counted for each ID.
         file.identity.starts = 0
         do {
             for operation in file.write() { try disk.perform(operation) }

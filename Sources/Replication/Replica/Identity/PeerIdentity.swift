@@ -124,7 +124,7 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
         case .otherDirectory(let node, let found, let known):
             """
             node \(node.number) comes with data directory \(found), but the cluster counts on \
-            \(known): its directory was emptied, is a copy, or has lost its file PROMISE; put the right one back, or let it in \
+            \(known): its directory has lost its file PROMISE, was emptied or is a copy; put the right directory back if there is one, or let it in \
             with: verdict readmit \(node.number)
             """
         case .otherCluster(let node):
@@ -157,7 +157,7 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
         case .replaced(let node, let found, let known):
             """
             the cluster counts on data directory \(known?.description ?? "none") of node \
-            \(node.number), and this one is \(found): it was emptied, is a copy, has lost its file PROMISE, or was replaced; put the right one back, or let \
+            \(node.number), and this one is \(found): it has lost its file PROMISE, was emptied, is a copy, or was replaced; put the right directory back if there is one, or let \
             it in with: verdict readmit \(node.number)
             """
         case .otherMembers(let node, let found, let known):
