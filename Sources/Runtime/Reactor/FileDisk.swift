@@ -146,8 +146,11 @@ package struct FileDisk: Disk, Sendable {
         let groupEnd = (end / Self.largestPageGroup + 1) * Self.largestPageGroup
         try advise(POSIX_FADV_DONTNEED, file, at: start, count: groupEnd - start)
         let bytes = try read(file, at: offset, count: request.count)
-        // At the end of the log, a commit would otherwise have to read each page that it begins to fill.
-        try advise(POSIX_FADV_WILLNEED, file, at: end, count: Self.zeroesAhead)
+        // A scrub's last read of a file is a short one. In the log, commits write to the pages after it, and each would
+        // have to read its page first.
+        if request.count < Self.zeroesAhead {
+            try advise(POSIX_FADV_WILLNEED, file, at: end, count: Self.zeroesAhead)
+        }
         return bytes
     }
 
