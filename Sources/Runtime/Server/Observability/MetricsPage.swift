@@ -349,7 +349,7 @@ struct MetricsPage {
         )
         text.gauge(
             "verdict_configuration_hash",
-            "Hash of the running settings that should be equal on all nodes, without secrets.",
+            "Hash of the running settings that should be equal on all nodes, without secrets. Files that differ only in a stated default share one.",
             node.node.reporter.agreedSettingsHash(node.replica)
         )
         text.gauge(
