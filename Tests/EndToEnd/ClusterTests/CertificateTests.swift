@@ -158,7 +158,7 @@ extension ClusterTests {
         func unusableKey() throws {
             try withCluster(nodes: 1) { cluster in
                 let expiry = try cluster.expiry(of: "peer")
-                try cluster.reissue(key: "ec -pkeyopt ec_paramgen_curve:brainpoolP256r1")
+                try cluster.reissue(key: "ec -pkeyopt ec_paramgen_curve:secp256k1")
                 let check = try cluster.checkConfiguration()
                 #expect(check.status == 2, "\(check)")
                 #expect(check.errors.contains("node-1.pem: cannot complete a handshake"))
@@ -171,7 +171,7 @@ extension ClusterTests {
         func unusualHTTPSKey() throws {
             try withCluster(nodes: 1, starts: false, https: true) { cluster in
                 try cluster.shell(
-                    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:brainpoolP256r1 -nodes "
+                    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:secp256k1 -nodes "
                         + "-subj /CN=node.bank.test -keyout https.key -out https.pem"
                 )
                 try cluster.edit(cluster.configuration(of: 1)) {
