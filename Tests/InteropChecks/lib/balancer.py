@@ -254,6 +254,33 @@ def check_contact_centres(cluster: Cluster, tls: ssl.SSLContext) -> None:
     assert set(client.responses) == {None}, "a refused request reached a node"
 
 
+def check_abandoned_unlock(cluster: Cluster, client: Client, node: int) -> None:
+    """A client gives up on an unlock while its node is paused. The proxy passes that on, so nothing is unlocked."""
+    path, log = "/v1/subjects/ann/unlock", cluster.directory / f"node-{node}.log"
+    process = cluster.processes[f"node-{node}"]
+
+    def unlocks() -> int:
+        return log.read_text().count("subject unlocked")
+
+    def ended() -> int:
+        return balancer_logs(cluster).count("POST /v1/subjects/-")
+
+    wait_until("the earlier unlock is logged", unlocks)
+    before = ended()
+    client.connection.connect()
+    client.connection.sock.settimeout(0.3)
+    process.send_signal(signal.SIGSTOP)
+    try:
+        with contextlib.suppress(TimeoutError):
+            client.call("operate", "POST", path, "{}")
+        wait_until("the proxy gives up too", lambda: ended() > before)
+    finally:
+        process.send_signal(signal.SIGCONT)
+    wait_until("a later unlock succeeds", lambda: cluster.request(node, "POST", path, {}, "operate")[0] == 200)
+    wait_until("that unlock is logged", lambda: unlocks() > 1)
+    assert unlocks() == 2, "the abandoned unlock was committed"
+
+
 def check_support(cluster: Cluster, tls: ssl.SSLContext) -> None:
     """The internal listener passes the console, reads and unlocks, and nothing else even for an operator."""
 
@@ -274,6 +301,7 @@ def check_support(cluster: Cluster, tls: ssl.SSLContext) -> None:
     # The console's search sends this.
     assert staff.send("GET", f"/v1/attempts/{SUBJECT}", {})[0] == 401
     assert len(staff.responses) == 1, f"the console changes nodes: {staff.responses}"
+    check_abandoned_unlock(cluster, connect("127.0.0.1"), int(next(iter(staff.responses))))
     staff.responses.clear()
     refused = {
         "GET": "/metrics /v1/backups/1/log /v1/callbacks/twilio/va_first /console/../metrics",
