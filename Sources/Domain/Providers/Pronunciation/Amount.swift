@@ -94,7 +94,7 @@ struct Amount {
             )
         }
         // 12.000 JPY has no fraction left, and is as likely to mean thousands as 12.500 JPY.
-        if currency?.hasMinorUnit == false, mayBeGrouped || !decimal.fraction.isEmpty {
+        if currency?.hasMinorUnit == false, integer != nil || !decimal.fraction.isEmpty {
             throw .init(
                 "has a fraction, but its currency has no minor unit; send thousands without a separator"
             )
