@@ -427,7 +427,7 @@ extension Problem {
         busy(
             .noQuorum,
             "readmitting node \(node) needs \(needed) other nodes with complete logs, and \(there) can be reached; "
-                + "if no more are available, put back its original data directory, or restore a backup to a new cluster",
+                + "if no more are available, put back its original data directory, or run verdict recover on the node with the newest log",
             5,
             leader: nil
         )
