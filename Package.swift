@@ -126,6 +126,17 @@ func tests(
     )
 }
 
+/// Helpers that test targets import with @testable.
+///
+/// They are optimised, because tests in virtual time would otherwise spend most of theirs in them.
+func testHelpers(_ name: String, _ imports: [Target.Dependency]) -> Target {
+    .testTarget(
+        name: name,
+        dependencies: imports,
+        swiftSettings: strict + unchecked + [.unsafeFlags(["-enable-testing"])]
+    )
+}
+
 // The first four layers perform no I/O: no clock, file, socket, thread or global randomness.
 let base: [Target] = [
     cModule("CCRC32C", in: .base),
@@ -354,16 +365,19 @@ let main: [Target] = [
 ]
 
 let testTargets: [Target] = [
-    // Shared by test targets, which import it with @testable.
-    .testTarget(
-        name: "TestSupport",
-        dependencies: [
+    testHelpers(
+        "TestSupport",
+        [
             "Requests", "Configuration", "Replica", "Raft", "Verification", "Journal", "Store",
-            "Digest",
-            "HTTP", "Providers",
-        ],
-        // Optimised, because tests in virtual time spend a third of theirs in its loop.
-        swiftSettings: strict + [.unsafeFlags(["-enable-testing"])]
+            "Digest", "HTTP", "Providers",
+        ]
+    ),
+    testHelpers(
+        "VirtualNodes",
+        [
+            "TestSupport", "API", "Configuration", "HTTP", "NodeCore", "Outbound", "Providers",
+            "Raft", "Replica", "Requests", "Server", "Telemetry", "Verification",
+        ]
     ),
     tests(of: "Text", in: .base, ["Text"]),
     tests(of: "Digest", in: .base, ["Digest"]),
@@ -422,7 +436,7 @@ let testTargets: [Target] = [
         [
             "API", "Client", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
             "Requests", "Verification", "TestSupport", "Telemetry", "Outbound", "NodeCore",
-            "Journal", "TLS", "CallPlayback", "Findings", "Server",
+            "Journal", "TLS", "CallPlayback", "Findings", "Server", "VirtualNodes",
         ]
     ),
     tests(

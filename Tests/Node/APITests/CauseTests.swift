@@ -3,6 +3,7 @@ import Replica
 import Testing
 import Verification
 @testable import TestSupport
+@testable import VirtualNodes
 
 private struct Groups: Decodable {
     struct Group: Decodable { var cause, carrier, country: String?, count, verified: Int }

@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 import Configuration
 import FoundationEssentials
 import HTTP

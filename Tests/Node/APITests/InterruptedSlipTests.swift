@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 import HTTP
 import Testing
 

@@ -1,5 +1,6 @@
 import Verification
 @testable import TestSupport
+@testable import VirtualNodes
 import HTTP
 import Testing
 

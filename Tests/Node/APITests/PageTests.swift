@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 import Testing
 
 private let minute = 60.0

@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 import CallPlayback
 import Client
 import HTTP

@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 import HTTP
 
 /// One drawn day on three whole nodes with production's timers, shortened to about a quarter of an hour.

@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 import HTTP
 
 /// Edits the master files, and copies them host by host with a minute or two in between; it may forget a host.

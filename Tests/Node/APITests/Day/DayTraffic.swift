@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 
 /// Draws who comes when, and plays the carrier and the checker for them.
 final class DayTraffic {

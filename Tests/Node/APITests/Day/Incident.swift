@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 import Findings
 
 /// A real fault at the end of a day, so that nodes which never report anything cannot pass.

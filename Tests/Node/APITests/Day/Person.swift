@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 import HTTP
 
 /// Somebody whom a team verifies, from the open to the end of the call.

@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 import HTTP
 
 /// One call as Twilio plays it: it follows documents and its fallback URL, and repeats and delays requests.

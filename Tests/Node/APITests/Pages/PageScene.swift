@@ -1,4 +1,5 @@
 @testable import TestSupport
+@testable import VirtualNodes
 import HTTP
 
 /// Three whole nodes with a carrier, two webhooks and Prometheus, and the traffic and faults that a scenario schedules.
