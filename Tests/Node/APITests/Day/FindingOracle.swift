@@ -77,7 +77,7 @@ final class FindingOracle {
         let isTrueDispute =
             finding.code == "outcomes_disputed"
             && day.traffic.people.contains {
-                $0.hasStrandedRightEntry && finding.text.hasSuffix(" " + $0.attempt)
+                $0.hasTrueDispute && finding.text.hasSuffix(" " + $0.attempt)
             }
         guard finding.severity != .note, !hasCause, !isRemembered, !isTrueDispute,
             reported.insert(finding.code + severity).inserted

@@ -53,6 +53,8 @@ final class Person {
     private var rightEntries = 0
     private var hasReported = false
     private var wasLetIn = false
+    /// When the right code came too late to count, which disputes the outcome.
+    private var disputedAt: Double?
 
     init(_ day: Day, number: Int, _ flow: DayFlow, _ habit: Habit, isDialled: Bool) {
         self.day = day
@@ -196,7 +198,7 @@ final class Person {
         if flow == .otp {
             // The thief has talked them out of the code. That is a true dispute, whose warning outlasts the day.
             type([code])
-            day.findings.allowForAnHour("outcomes_disputed")
+            disputedAt = day.agenda.now
         }
         let pound =
             flow.needsPoundToReport && (habit == .reportsAndHangsUp || day.chance(percent: 50))
@@ -245,12 +247,18 @@ final class Person {
     private func noteLateCode() {
         let secondsLeft = max(0, arrivedAt + DayFlow.expirySeconds - day.agenda.now)
         day.agenda.after(secondsLeft) { [unowned self] in
-            if !wasLetIn, hasMetOutage { day.findings.allowForAnHour("outcomes_disputed") }
+            if !wasLetIn, hasMetOutage { disputedAt = day.agenda.now }
         }
     }
 
+    /// Whether a node may warn now that this attempt's outcome is disputed.
+    var hasTrueDispute: Bool {
+        let isRecent = disputedAt.map { day.agenda.now < $0 + FindingOracle.memorySeconds }
+        return isRecent == true || hasStrandedRightEntry
+    }
+
     /// A right entry that waits in a stopped node's intake comes after the decision, which makes a true dispute.
-    var hasStrandedRightEntry: Bool {
+    private var hasStrandedRightEntry: Bool {
         rightEntries > 0 && call?.isEntryHeld == true && call?.endedAt != nil
     }
 
