@@ -20,11 +20,12 @@ final class Agenda {
     private static let idleStepSeconds = 0.25
 
     /// Runs between the nodes' turns, and must not change them.
-    var watch: () -> Void = {}
+    var leadersChanged: () -> Void = {}
     private let cluster: VirtualCluster
     /// The latest first.
     private var steps: [(at: Double, step: Step)] = []
     private var pending: [Pending] = []
+    private var leaders: [Int] = []
 
     init(_ cluster: VirtualCluster) { self.cluster = cluster }
 
@@ -78,7 +79,7 @@ final class Agenda {
             let idle = min(Self.idleStepSeconds, (steps.last?.at ?? end) - now)
             let seconds = max(Self.busyStepSeconds, pending.isEmpty ? idle : 0)
             cluster.replicas.run(atMost: .seconds(seconds)) {
-                watch()
+                watchLeaders()
                 return false
             }
             try takeResponses()
@@ -87,6 +88,11 @@ final class Agenda {
                 try next.step()
             }
         }
+    }
+
+    private func watchLeaders() {
+        let current = cluster.leaders
+        if exchange(&leaders, with: current) != current { leadersChanged() }
     }
 
     private func takeResponses() throws {

@@ -18,6 +18,7 @@ final class VirtualCluster: TestCluster {
         var usesDataFiles = false
         var maxFlows = VerificationLimits().flows
         var level = Release.current.level
+        var hasSlowHeartbeat = false
     }
 
     let directory = "/cluster"
@@ -67,6 +68,9 @@ final class VirtualCluster: TestCluster {
             replica.timing = TimingSettings()
             replica.raft.electionTimeout = node.timers.electionTimeout
             replica.raft.heartbeatInterval = node.timers.heartbeat
+            guard started.hasSlowHeartbeat else { return }
+            replica.timing?.fixedHeartbeat = .seconds(1)
+            replica.timing?.fixedElectionTimeout = .seconds(4)
         }
         files[secretsFile] = VirtualFiles.secrets(document)
         for node in document.nodes {
@@ -93,6 +97,12 @@ final class VirtualCluster: TestCluster {
 
     /// Nodes that start from now on soon move decided attempts from memory to small data files.
     func useDataFiles() { started.usesDataFiles = true }
+
+    /// Makes idle hours cheap, for tests in which a second does not matter; call it before the nodes start.
+    func relaxTimers() {
+        started.hasSlowHeartbeat = true
+        replicas.timerSlack = .milliseconds(200)
+    }
 
     /// The nodes that start from now on have room for so many flow definitions.
     func limitFlows(to count: Int) { started.maxFlows = count }
@@ -197,6 +207,13 @@ final class VirtualCluster: TestCluster {
     func isRunning(_ node: Int) -> Bool { nodes[node] != nil }
     func log(_ node: Int) throws -> String { logs[node] ?? "" }
     func leader() throws -> Int { try replicas.awaitLeader() + 1 }
+
+    /// The nodes that believe that they lead; a deposed leader is among them until it notices.
+    var leaders: [Int] {
+        document.nodes.compactMap {
+            nodes[$0.node]?.process.replica.isCurrentLeader == true ? $0.node : nil
+        }
+    }
 
     func leader(accordingTo some: [Int], besides other: Int) throws -> Int {
         try replicas.awaitLeader(otherThan: other - 1, knownTo: some.map { $0 - 1 }) + 1

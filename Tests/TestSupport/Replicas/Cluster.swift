@@ -78,6 +78,8 @@ final class Cluster {
     private var nextContext: UInt64 = 1
 
     var latency = Duration.milliseconds(5)
+    /// A replica's timers may fire so much later, and so share a turn with its other work.
+    var timerSlack = Duration.zero
     static let diskTime = Duration.milliseconds(2)
     static let electionTimeout = Duration.milliseconds(300)
     static let startOfTime: UInt64 = 1_700_000_000_000
@@ -307,8 +309,7 @@ final class Cluster {
                     continue
                 }
                 if process.needsTurn { next = now }
-                next = min(next, process.replica.nextDeadline(at: now, wall: wall(node)))
-                next = min(next, process.deadline())
+                next = min(next, deadline(of: process, wall: wall(node)))
             }
             if next >= end {
                 now = end
@@ -328,12 +329,16 @@ final class Cluster {
         return true
     }
 
+    private func deadline(of process: Process, wall: WallTime) -> Instant {
+        let ofReplica = process.replica.nextDeadline(at: now, wall: wall)
+        return min(ofReplica.advanced(by: timerSlack), process.deadline())
+    }
+
     private func turnAll() {
         for node in members.indices {
             guard let process = members[node].process, process.busyUntil <= now else { continue }
             let wall = wall(node)
-            let deadline = process.replica.nextDeadline(at: now, wall: wall)
-            guard process.needsTurn || min(deadline, process.deadline()) <= now else { continue }
+            guard process.needsTurn || deadline(of: process, wall: wall) <= now else { continue }
             if let turn = process.turn {
                 turn()
                 continue

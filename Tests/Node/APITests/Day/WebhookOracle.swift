@@ -1,8 +1,6 @@
 @testable import TestSupport
 @testable import VirtualNodes
 import HTTP
-import Raft
-import Replica
 
 /// Plays the receivers, and compares what they get with the settings of whichever node led.
 final class WebhookOracle {
@@ -36,7 +34,6 @@ final class WebhookOracle {
     private var arrivals: [Team: [String: Double]] = [:]
     /// By their start; those of a deposed leader and its successor overlap.
     private var periods: [Period] = []
-    private var lastLeaders: [Int] = []
 
     init(_ day: Day) { self.day = day }
 
@@ -56,17 +53,11 @@ final class WebhookOracle {
         followLeader()
         day.agenda.every(0.25) { [unowned self] in followLeader() }
         // A node can lead, deliver and step down between two samples.
-        day.agenda.watch = { [unowned self] in if leaders != lastLeaders { followLeader() } }
-    }
-
-    private var leaders: [Int] {
-        day.cluster.numbers.filter {
-            day.cluster.nodes[$0]?.process.replica.isCurrentLeader == true
-        }
+        day.agenda.leadersChanged = { [unowned self] in followLeader() }
     }
 
     private func followLeader() {
-        lastLeaders = leaders
+        let leaders = day.cluster.leaders
         var led: [Int] = []
         for at in periods.indices where periods[at].end == .infinity {
             led.append(periods[at].leader)

@@ -36,6 +36,7 @@ final class PageScene {
 
     init() throws {
         cluster = try VirtualCluster(nodes: 3, timers: "")
+        cluster.relaxTimers()
         agenda = Agenda(cluster)
         try cluster.configure([cluster.carrier(nil)], "max_calls_per_hour: 100000,", rate: 1)
         try cluster.configureWebhook("flows: ['main', 'busy', 'quiet']")
@@ -204,7 +205,7 @@ final class PageScene {
         pages: [VirtualPrometheus.Page], criticalFindings: Set<String>
     ) {
         try cluster.startAll()
-        try agenda.run(for: 5)
+        try agenda.run(for: 20)
         let prometheus = VirtualPrometheus(cluster, agenda)
         // Prometheus must have seen the counters before they move.
         let lead = 2 * VirtualPrometheus.intervalSeconds - min(0, steps.map(\.at).min() ?? 0)
