@@ -2,23 +2,28 @@ import FoundationEssentials
 import Synchronization
 import Testing
 
-/// Seeds that have found a bug.
-private let pinnedSeeds: [UInt64] = [
-    22, 13_500_764, 14_300_072, 14_400_005, 14_400_039, 14_900_043, 15_400_007, 15_400_122,
-    15_800_006, 15_900_111, 16_120_137, 16_120_329,
+/// One day for each incident in each setting, which the seed modulo 21 selects.
+///
+/// The large seeds have found a bug. Mutants name some of the small ones.
+private let usualSeeds: [UInt64] = [
+    1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 13_500_764, 16_120_137, 13, 15_400_007, 16_120_329, 16,
+    14_300_072, 14_900_043, 19, 20, 21,
 ]
-/// So many play every incident in every setting.
-private let usualRuns: UInt64 = 21
+/// These have found a bug too, but their incidents repeat those above.
+private let furtherSeeds: [UInt64] = [
+    22, 14_400_005, 14_400_039, 15_400_122, 15_800_006, 15_900_111,
+]
 
 private func setting(_ name: String) -> UInt64? {
     ProcessInfo.processInfo.environment[name].flatMap { UInt64($0) }
 }
 
-/// `DAY_SEED` and `DAY_RUNS` select other seeds.
+/// `DAY_SEED` and `DAY_RUNS` select other seeds, and `Tests/run --deep` sets `DAY_DEEP`.
 private func seeds() -> [UInt64] {
-    let first = setting("DAY_SEED") ?? 1
-    let runs = setting("DAY_RUNS") ?? usualRuns
-    return Array(first..<first + runs) + (setting("DAY_SEED") == nil ? pinnedSeeds : [])
+    guard let first = setting("DAY_SEED") else {
+        return usualSeeds + (setting("DAY_DEEP") == nil ? [] : furtherSeeds)
+    }
+    return Array(first..<first + (setting("DAY_RUNS") ?? UInt64(usualSeeds.count)))
 }
 
 @Suite("an ordinary day breaks nothing", .serialized)
@@ -29,8 +34,10 @@ struct OrdinaryDayTests {
     private static var everyDraw: Set<String> {
         let kinds: [[Any]] = [
             Person.Habit.allCases, DayTraffic.Period.allCases, DayOperator.Chore.allCases,
-            DayWorld.Event.allCases, Incident.allCases, Incident.Setting.allCases,
-            [DayOperator.reread, DayWorld.overlap],
+            DayWorld.Event.allCases, [DayOperator.reread, DayWorld.overlap],
+            Incident.allCases.flatMap { incident in
+                Incident.Setting.allCases.map { "\(incident) \($0)" }
+            },
         ]
         return Set(kinds.joined().map { "\($0)" })
     }
@@ -41,7 +48,7 @@ struct OrdinaryDayTests {
         let idles = seed == setting("DAY_IDLE_SEED")
         try day.play(idles: idles)
         Self.missing.withLock { $0.subtract(day.drawn) }
-        if seed == seeds().last, seeds().count >= usualRuns {
+        if seed == seeds().last, seeds().count >= usualSeeds.count {
             #expect(Self.missing.withLock { $0.sorted() } == [], "no day has drawn these")
         }
         guard !day.violations.isEmpty else { return }

@@ -43,8 +43,7 @@ enum Incident: CaseIterable {
         }
         try day.admin.tidyUp()
         try playHealthyTraffic(on: day, setting)
-        day.count(self)
-        day.count(setting)
+        day.count("\(self) \(setting)")
         day.note("the incident \(self) begins \(setting)")
         try cause(on: day)
         let isReported = {
