@@ -83,14 +83,21 @@ struct PinnedBehaviorTests {
         ],
     ]
 
-    @Test("every sequence of events gives the pinned bytes", arguments: [9, 10])
-    func pinned(level: UInt8) {
-        let pinned = level == 9 ? Self.level9 : Self.level10
-        for depth in 3...explorationDepth {
-            let hashes = Scenario.all(at: FeatureLevel(level)).map {
-                Exploration($0, depth: depth, playsHonestPerson: false).hash
-            }
-            #expect(hashes == pinned[depth], "at depth \(depth)")
+    /// The hash of each scenario at that level, for the depth of this run; `nil` if the level is not released.
+    static func hashes(at level: FeatureLevel) -> [UInt64]? {
+        [9: level9, 10: level10][level.number].map { $0[explorationDepth] ?? [] }
+    }
+
+    /// `PromiseTests` explores the newest level anyway, so it compares that level's hashes itself.
+    @Test(
+        "every sequence of events gives the pinned bytes",
+        arguments: FeatureLevel.floor.number..<FeatureLevel.newest.number
+    )
+    func pinned(number: UInt8) {
+        let level = FeatureLevel(number)
+        let hashes = Scenario.all(at: level).map {
+            Exploration($0, depth: explorationDepth, playsHonestPerson: false).hash
         }
+        #expect(hashes == Self.hashes(at: level))
     }
 }
