@@ -71,7 +71,10 @@ enum Repository {
         var name: String
 
         func files() throws -> [File] {
-            try Repository.files(under: "Sources/\(layer)/\(name)", withExtension: "swift")
+            let folder = "Sources/\(layer)/\(name)/"
+            return try Repository.all().filter {
+                $0.path.hasPrefix(folder) && $0.path.hasSuffix(".swift")
+            }
         }
     }
 
@@ -90,9 +93,10 @@ enum Repository {
     }
 
     /// Every text file of the repository.
-    static func all() throws -> [File] {
-        try entries().flatMap { try files(under: $0) }
-    }
+    static func all() throws -> [File] { try allFiles.get() }
+
+    /// Splitting them into lines takes seconds, so the tests share one reading.
+    private static let allFiles = Result { try entries().flatMap { try files(under: $0) } }
 
     static func exists(_ path: String) -> Bool {
         FileManager.default.fileExists(atPath: root.appendingPathComponent(path).path)

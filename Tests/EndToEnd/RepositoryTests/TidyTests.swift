@@ -91,8 +91,9 @@ struct TidyTests {
                     let declares = try Regex(
                         "\\b(struct|enum|class|protocol|typealias|actor) \(match.2)\\b"
                     )
-                    let isDeclared = try module.files().contains {
-                        $0.lines.contains { $0.contains(declares) }
+                    let isDeclared = try module.files().contains { file in
+                        file.contains(" \(match.2)")
+                            && file.lines.contains { $0.contains(declares) }
                     }
                     #expect(
                         isDeclared,

@@ -11,9 +11,17 @@ struct TestClock {
     /// Between two tries only: no test waits for a time to pass.
     let pause: () -> Void
 
+    /// Its pauses grow from 10 to 100 ms, because a try may cost a process or a whole metrics page.
     static var real: TestClock {
         let start = ContinuousClock.now
-        return TestClock(elapsed: { start.duration(to: .now) }, pause: { _ = poll(nil, 0, 10) })
+        var pauses: Int32 = 0
+        return TestClock(
+            elapsed: { start.duration(to: .now) },
+            pause: {
+                pauses += 1
+                _ = poll(nil, 0, min(10 * pauses, 100))
+            }
+        )
     }
 }
 

@@ -139,9 +139,12 @@ struct OldRelease {
         {
             if recorded.isReadDifferently(at: level) { continue }
             let response = try send(recorded, to: cluster, at: node)
-            let text = recorded.comparable(response.text, isServed: isServed)
-            let expected = recorded.comparable(recorded.response, isServed: isServed)
-            #expect(text == expected, "\(recorded.target) \(recorded.body)")
+            // Most responses are equal as they are, and the regular expressions are slow.
+            if response.text != recorded.response {
+                let text = recorded.comparable(response.text, isServed: isServed)
+                let expected = recorded.comparable(recorded.response, isServed: isServed)
+                #expect(text == expected, "\(recorded.target) \(recorded.body)")
+            }
             #expect(response.status == recorded.status)
             #expect(response.contentType == recorded.type || !isServed && recorded.response.isEmpty)
         }
