@@ -7,16 +7,23 @@ record=${VERDICT_CI_RECORD-}
 unset VERDICT_CI_RECORD
 # A test's command without --cluster must never reach the developer's own cluster.
 unset VERDICT_CLUSTER_FILE
-started=()
-beside=()
+# The jobs that take a lane.
+in_lanes=()
 
 say() { printf '%2d:%02d  %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 
 # open_jobs DIRECTORY: keeps the logs there, and stops all parts when the script ends.
 open_jobs() {
-    logs=$1 results=${record:-$1}
+    # The started parts' names are in a file, because `beside` starts parts in a subshell.
+    logs=$1 results=${record:-$1} started=$1/started-$$
     mkdir -p "$logs" "$results"
-    trap 'jobs -pr | xargs -r kill 2>/dev/null || true; wait' EXIT
+    : >"$started"
+    trap 'stop_jobs; rm -f "$started"' EXIT
+}
+
+stop_jobs() {
+    jobs -pr | xargs -r kill 2>/dev/null || true
+    wait
 }
 
 has_result() { grep -qsE "^($2) " "$results/$1.result"; }
@@ -28,19 +35,19 @@ judge() { :; }
 # explain NAME: prints why a part has failed. A script may redefine it.
 explain() { tail -n 80 "$logs/$1.log" | cut -c 1-400; }
 
-# watch_tests GROUP LOG LIMIT: waits for a process, and kills its group if it starts no test for LIMIT seconds.
+# watch_tests GROUP LOG LIMIT: kills a process group if it starts no test for LIMIT seconds.
 watch_tests() {
     local count seen='' since
     while kill -0 "$1"; do
         count=$(grep -ac '^◇' "$2" || true)
         if [ "$count" != "$seen" ]; then seen=$count since=$SECONDS; fi
         if [ $((SECONDS - since)) -gt "$3" ]; then
-            kill -KILL -- "-$1" || true
             echo "✘ Killed: one test exceeded the time limit of $3 s." >>"$2"
+            kill -KILL -- "-$1" || true
             break
         fi
-        sleep 0.5
-    done 2>/dev/null
+        sleep 2
+    done
 }
 
 job() {
@@ -56,7 +63,7 @@ job() {
     trap 'kill -KILL -- "-$group" 2>/dev/null || true' EXIT
     # TERM may come both from outside and from the script, and the second would cut the EXIT trap short.
     trap 'kill -KILL -- "-$group" 2>/dev/null; exit 143' TERM
-    if [ "$limit" -gt 0 ]; then watch_tests "$group" "$log" "$limit"; fi
+    if [ "$limit" -gt 0 ]; then watch_tests "$group" "$log" "$limit" >/dev/null 2>&1 & fi
     wait "$group" 2>/dev/null || status=$?
     if [ "$status" -ne 0 ]; then result=failed detail="exit status $status"; fi
     judge "$name" "$status"
@@ -64,33 +71,43 @@ job() {
     say "${label[$result]} $name: ${detail:+$detail, }$((SECONDS - begun)) s"
 }
 
-launch() {
-    started+=("$1")
-    rm -f "$results/$1.result"
-    job "$@" &
+await_free_lane() {
+    local lane
+    while true; do
+        for lane in "${!in_lanes[@]}"; do kill -0 "${in_lanes[lane]}" 2>/dev/null || unset 'in_lanes[lane]'; done
+        if [ ${#in_lanes[@]} -lt "$1" ]; then return; fi
+        sleep 0.25
+    done
 }
 
 # start LANES NAME LIMIT COMMAND…: starts a part once fewer than LANES are running. LIMIT is the time for one Swift
 # test, or 0. Never call this in a condition, where bash would turn `set -e` off for a COMMAND that is a function.
 start() {
     if is_kept "$2"; then return; fi
-    while [ "$(jobs -pr | grep -cvxF "$(printf '%s\n' "${beside[@]}")")" -ge "$1" ]; do sleep 0.25; done
-    launch "${@:2}"
+    await_free_lane "$1"
+    echo "$2" >>"$started"
+    rm -f "$results/$2.result"
+    job "${@:2}" &
+    in_lanes+=($!)
 }
 
-# start_beside NAME LIMIT COMMAND…: starts a part that takes no lane.
-start_beside() {
-    if is_kept "$1"; then return; fi
-    launch "$@"
-    beside+=($!)
+# beside FUNCTION…: runs a function in the background, whose parts have lanes of their own.
+beside() {
+    (
+        trap stop_jobs EXIT
+        in_lanes=()
+        "$@"
+        wait
+    ) &
 }
 
 # Waits for the started parts, sorts them into $passed, $skipped and $failed, and explains the failures.
 finish_jobs() {
-    local name
+    local name names
     wait
+    mapfile -t names <"$started"
     passed=() skipped=() failed=()
-    for name in "${started[@]}"; do
+    for name in "${names[@]}"; do
         if has_result "$name" passed; then
             passed+=("$name")
         elif has_result "$name" skipped; then

@@ -14,6 +14,11 @@ as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
 install_lock=$(realpath "${BASH_SOURCE[0]}")
 exclusively() { { flock 9 && "$@" 9<&-; } 9<"$install_lock"; }
 
+# A check that overlays /usr must not see it change, so it keeps `need` waiting. This directory is that lock.
+system_lock=$(dirname "$install_lock")
+with_stable_system() { flock --shared --close "$system_lock" "$@"; }
+changing_system() { { flock 8 && exclusively "$@" 8<&-; } 8<"$system_lock"; }
+
 # Runs a command, and once more with fresh package lists if it fails.
 with_package_lists() { "$@" || { as_root apt-get update -qq && "$@"; }; }
 
@@ -24,7 +29,7 @@ need() {
         [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
     done
     [ ${#missing[@]} -gt 0 ] || return 0
-    exclusively with_package_lists as_root env DEBIAN_FRONTEND=noninteractive \
+    changing_system with_package_lists as_root env DEBIAN_FRONTEND=noninteractive \
         apt-get install -y -qq --no-install-recommends -o DPkg::Lock::Timeout=120 "${missing[@]}"
 }
 

@@ -180,4 +180,4 @@ lifecycle() {
     same "$(ls -lR /etc/verdict /var/lib/verdict)" "$before"
 }
 export -f lifecycle same
-unshare --mount bash -c lifecycle
+with_stable_system unshare --mount bash -c lifecycle

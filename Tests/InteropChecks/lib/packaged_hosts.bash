@@ -15,7 +15,7 @@ if [[ $$ -ne 1 || $# -eq 0 ]]; then
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     cluster/package --output "$work"
-    "${isolate[@]}" "$0" "$work"/*.deb
+    with_stable_system "${isolate[@]}" "$0" "$work"/*.deb
     exit
 fi
 

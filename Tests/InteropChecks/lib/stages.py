@@ -110,7 +110,7 @@ class Stages(unittest.TestCase):
         output = self.ci("", ALL, failures, FAIL="eslint mutants--check Raft tls")
         for text in ("eslint is broken", "Raft is broken", "tls is broken", "Skipped: interop/links"):
             self.assertIn(text, output)
-        self.assertEqual(re.findall(r"\d s  (\w+) +(?:ok|FAIL)", output), ["lint", "build", "tests", "interop"])
+        self.assertEqual(re.findall(r"\d s  (\w+) +(?:ok|FAIL)", output), ["lint", "build", "interop", "tests"])
         self.assertEqual(len(re.findall(r"\d s  \w+/", output)), 5)
 
         # Direct runs neither read nor change the record.
@@ -136,7 +136,7 @@ class Stages(unittest.TestCase):
             kill(process.pid, number)
             self.assertNotEqual(process.wait(120), 0)
             self.expect_no_leftover()
-        self.ci("--failed", {"Regions"} | INTEROP)
+        self.ci("--failed", {"build", "Regions"})
 
     def test_only_keeps_the_other_records(self):
         # Without a record, nothing has passed.
