@@ -66,6 +66,11 @@ need_pypi() {
 need_example_packages() {
     [ ! -d .build-tools/examples/flask ] || return 0
     python3 -m pip --version >/dev/null 2>&1 || need python3-pip
+    exclusively install_example_packages
+}
+
+install_example_packages() {
+    [ ! -d .build-tools/examples/flask ] || return 0
     python3 -m pip install --quiet --disable-pip-version-check --no-compile --target .build-tools/examples \
         flask 'PyJWT[crypto]' pyotp standardwebhooks
 }

@@ -153,6 +153,12 @@ class Stages(unittest.TestCase):
         self.ci("--failed", {"tsc"} | TESTS | INTEROP)
         self.expect("Tests/run", 1, {"build"}, FAIL="build")
 
+    def test_parts_that_could_not_start(self):
+        self.ci("--only tests", TESTS)
+        for name in ("Tests/seeds.txt", ".build-ci/record/tests/passed", ".build-ci/record/tests/seeds-1.result"):
+            (self.tree / name).unlink()
+        self.ci("--only tests --failed", {"build"}, ["tests"])
+
     def test_tests_that_hang_or_quit(self):
         self.assertIn("time limit", self.expect("Tests/run --filter Raft --limit 3", 1, {"build", "Raft"}, HANG="Raft"))
         self.expect_no_leftover()

@@ -20,9 +20,10 @@ private func setting(_ name: String) -> UInt64? {
 
 /// `DAY_SEED` and `DAY_RUNS` select other seeds, and `Tests/run --deep` sets `DAY_DEEP`.
 private func seeds() -> [UInt64] {
-    guard let first = setting("DAY_SEED") else {
+    guard setting("DAY_SEED") != nil || setting("DAY_RUNS") != nil else {
         return usualSeeds + (setting("DAY_DEEP") == nil ? [] : furtherSeeds)
     }
+    let first = setting("DAY_SEED") ?? 1
     return Array(first..<first + (setting("DAY_RUNS") ?? UInt64(usualSeeds.count)))
 }
 

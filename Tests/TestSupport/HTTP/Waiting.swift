@@ -11,15 +11,18 @@ struct TestClock {
     /// Between two tries only: no test waits for a time to pass.
     let pause: () -> Void
 
-    /// Its pauses grow from 10 to 100 ms, because a try may cost a process or a whole metrics page.
+    /// It pauses as long as the last try took, so that a costly one leaves processor time to other tests.
+    ///
+    /// Cheap tries stay 10 ms apart, because some tests send their load in them.
     static var real: TestClock {
         let start = ContinuousClock.now
-        var pauses: Int32 = 0
+        var tryStart = start
         return TestClock(
             elapsed: { start.duration(to: .now) },
             pause: {
-                pauses += 1
-                _ = poll(nil, 0, min(10 * pauses, 100))
+                let milliseconds = tryStart.duration(to: .now) / .milliseconds(1)
+                _ = poll(nil, 0, Int32(min(max(milliseconds, 10), 200)))
+                tryStart = .now
             }
         )
     }

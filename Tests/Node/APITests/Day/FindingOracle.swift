@@ -75,7 +75,7 @@ final class FindingOracle {
         let isRemembered =
             finding.severity == .warning && day.agenda.now < remembered[finding.code, default: 0]
         let isTrueDispute =
-            finding.code == "outcomes_disputed"
+            finding.code == "outcomes_disputed" && finding.severity == .warning
             && day.traffic.people.contains {
                 $0.hasTrueDispute && finding.text.hasSuffix(" " + $0.attempt)
             }
