@@ -210,7 +210,7 @@ let node: [Target] = [
         in: .node,
         [
             "API", "Outbound", "Configuration", "Telemetry", "Raft", "Verification", "Replica",
-            "Requests", "Providers", "HTTP", "Findings", "Digest", "Journal",
+            "Requests", "Providers", "HTTP", "Findings", "Digest", "Journal", "Store",
         ],
         flags: inlinable + unchecked
     ),
@@ -376,7 +376,7 @@ let testTargets: [Target] = [
         "VirtualNodes",
         [
             "TestSupport", "API", "Configuration", "HTTP", "NodeCore", "Outbound", "Providers",
-            "Raft", "Replica", "Requests", "Server", "Telemetry", "Verification",
+            "Raft", "Replica", "Requests", "Telemetry", "Verification", "Journal", "Store",
         ]
     ),
     tests(of: "Text", in: .base, ["Text"]),
@@ -436,7 +436,7 @@ let testTargets: [Target] = [
         [
             "API", "Client", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
             "Requests", "Verification", "TestSupport", "Telemetry", "Outbound", "NodeCore",
-            "Journal", "TLS", "CallPlayback", "Findings", "Server", "VirtualNodes",
+            "Journal", "TLS", "CallPlayback", "Findings", "VirtualNodes",
         ]
     ),
     tests(
@@ -451,7 +451,7 @@ let testTargets: [Target] = [
         in: .runtime,
         [
             "API", "TestSupport", "Server", "Configuration", "HTTP", "Providers", "Raft",
-            "Requests", "Verification", "Findings", "Telemetry",
+            "Requests", "Verification", "Findings", "Telemetry", "NodeCore",
         ]
     ),
     tests(

@@ -1,6 +1,7 @@
 import API
 import Configuration
 import ConfigurationIO
+import NodeCore
 import Telemetry
 
 private import Digest
@@ -9,7 +10,6 @@ private import Journal
 private import Raft
 private import Reactor
 private import Replica
-private import Store
 private import Verification
 
 /// Runs a node until it is told to stop; one that `joins` founds no cluster, and waits to be added to one.
@@ -127,7 +127,8 @@ private func run(
             configuration,
             secrets,
             joins: joins,
-            place: directory.place
+            place: directory.place,
+            random: randomNumber
         ),
         at: now,
         report: NoticeLog(log).write
@@ -255,73 +256,6 @@ private func hasKey(
         )
     }
     return true
-}
-
-private func replicaConfiguration(
-    _ configuration: NodeConfiguration,
-    _ secrets: Secrets,
-    joins: Bool,
-    place: UInt64
-) -> ReplicaConfiguration {
-    var raft = RaftConfiguration(
-        node: configuration.node,
-        membership: Membership(
-            configuration.peers.map { Member($0, isVoter: !joins || $0.node != configuration.node) }
-        ),
-        seed: randomNumber()
-    )
-    raft.electionTimeout = configuration.timers.electionTimeout
-    raft.heartbeatInterval = configuration.timers.heartbeat
-    raft.commitInference = configuration.timers.commitInference
-    // Opens and callbacks cost more than 128 bytes.
-    raft.reservedEntries = raft.maxCachedBytes / 128
-    let journal = JournalConfiguration(
-        cluster: configuration.cluster,
-        node: configuration.node,
-        salt: randomNumber(),
-        segmentSize: configuration.journalSegmentBytes
-    )
-    var replica = ReplicaConfiguration(raft: raft, journal: journal, incarnation: randomNumber())
-    // What stays free anyway counts: that is there for the next start.
-    replica.roomForStart =
-        max(0, configuration.journalSegmentBytes - configuration.journalReserveBytes) + 1 << 20
-    replica.state.checkpointBytes = configuration.state.checkpointBytes
-    replica.state.checkpointAttempts = configuration.state.checkpointAttempts
-    replica.state.cacheBytes = configuration.state.cacheBytes
-    replica.state.index.minRecords = configuration.state.indexAfterRecords
-    replica.state.retention = configuration.state.retention
-    replica.logSeconds = configuration.state.logSeconds
-    replica.journal.segmentSpan = 1000 * configuration.state.segmentSeconds
-    replica.state.feedOrigin = randomNumber()
-    replica.state.webhooks = configuration.webhooks.map(\.stateName)
-    var placement = PlacementSettings()
-    placement.moves = configuration.movesLeader
-    placement.stableFor = configuration.leaderStableFor
-    replica.placement = placement
-    let timers = configuration.timers
-    if !timers.isElectionTimeoutFixed || !timers.isHeartbeatFixed {
-        var timing = TimingSettings()
-        timing.least = timers.leastElectionTimeout
-        timing.most = timers.mostElectionTimeout
-        if timers.isElectionTimeoutFixed { timing.fixedElectionTimeout = timers.electionTimeout }
-        if timers.isHeartbeatFixed { timing.fixedHeartbeat = timers.heartbeat }
-        replica.timing = timing
-    }
-    replica.foundingDelay = PeerLink.longestBackoff + .milliseconds(250)
-    replica.requestHold = configuration.timers.requestHold
-    replica.diskStall = configuration.timers.diskStall
-    replica.maxPendingRequests = configuration.limits.pendingRequests
-    replica.digestInterval = configuration.digestInterval
-    replica.intake.bytes = configuration.limits.intakeBytes
-    replica.intake.age = configuration.limits.intakeAge
-    replica.identity = IdentityConfiguration(
-        fresh: DirectoryID(high: randomNumber(), low: randomNumber()),
-        place: place,
-        digestKeyMark: secrets.digestKeyMark
-    )
-    replica.identity?.mayMove = configuration.dataMayMove
-    replica.identity?.isBootstrapManual = configuration.isBootstrapManual
-    return replica
 }
 
 private func randomNumber() -> UInt64 {

@@ -1,5 +1,6 @@
 import API
 import Configuration
+import NodeCore
 import Raft
 import Reactor
 import Replica
@@ -360,6 +361,6 @@ final class PeerDialer {
             link.candidates.reverse()
         }
         link.state = .down(until: now.advanced(by: link.backoff))
-        link.backoff = min(link.backoff * 2, PeerLink.longestBackoff)
+        link.backoff = min(link.backoff * 2, longestPeerBackoff)
     }
 }

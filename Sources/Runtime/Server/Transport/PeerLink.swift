@@ -40,7 +40,6 @@ final class PeerLink {
     var bytesReceived: UInt64 = 0
 
     static let firstBackoff = Duration.milliseconds(20)
-    static let longestBackoff = Duration.milliseconds(1000)
     /// A peer has this long to accept a connection and to answer a hello.
     static let greetingTimeout = Duration.seconds(3)
     /// After this long without an answer from DNS, the last working address is tried.
