@@ -7,12 +7,13 @@ package import Raft
 package import Replica
 package import Requests
 import Telemetry
-package import Verification
+import Verification
 
 /// Wires the front end, the administration and the senders to a replica, for the server and for tests.
 ///
 /// It performs no I/O. In each loop iteration its driver sets `frontEnd.clocks`, passes the input on, and then runs the
-/// steps that `beginTurn` returns. After each step it carries out all actions, in order.
+/// steps that `beginTurn` returns. After each step it carries out all actions, in order. It goes on until an iteration
+/// leaves an `ending`.
 package final class Node {
     package enum Step {
         case replica(TurnStep)
@@ -27,13 +28,14 @@ package final class Node {
         case flush
         /// Run the driver's own periodic tasks.
         case sweep
-        case count([Observation], disputedFlows: [String])
         indirect case connect(Membership)
         /// The result goes to `LiveCalls.probed`.
         indirect case probeHealth(NodeConfiguration.Peer)
-        /// The result goes to `identityProbed`.
+        /// The result is a `PeerEvent.probeEnded`.
         indirect case probeIdentity(NodeID, SocketAddress)
-        case stop(StopSequence.Action)
+        /// Close each connection after its next response.
+        case drain
+        case closePort
     }
 
     private static let sweepInterval = Duration.milliseconds(250)
@@ -52,10 +54,12 @@ package final class Node {
     package private(set) var nextSweepAt: Instant
     /// Another iteration is due at once.
     package var needsTurn = false
-    /// The driver will run no further iteration, so this one ends every wait.
-    package var isLastTurn = false
+    package var metrics = Metrics()
 
-    private let host: Host
+    let host: Host
+    let process: any NodeProcess
+    private var gravestEnding: Ending?
+    private var quorumLog = QuorumLog()
     private let keys: AttemptKeys
     private var administration: Administration
     private var bootstrapLog: BootstrapLog
@@ -66,11 +70,15 @@ package final class Node {
     private var actions: [Action] = []
 
     /// The senders use the contexts from `senderContext` on, which no connection may have.
+    ///
+    /// `totals` are the `finalTotals` of the node that this one replaces within its process.
     package init(
         _ configuration: NodeConfiguration,
         _ secrets: Secrets,
         _ budget: ConnectionBudget,
         host: Host,
+        process: any NodeProcess,
+        continuing totals: MetricTotals,
         connect: @escaping (Service) -> any ServiceClient,
         senderContext: UInt64,
         _ replica: inout ReplicaNode,
@@ -79,6 +87,9 @@ package final class Node {
         self.configuration = configuration
         self.secrets = secrets
         self.host = host
+        self.process = process
+        metrics.earlierTotals = totals
+        metrics.outcomes.add(flows: configuration.flows.map(\.name))
         nextSweepAt = clocks.now
         keys = AttemptKeys(secrets.digestKey)
         frontEnd = FrontEnd(configuration, secrets, host: host, at: clocks)
@@ -130,6 +141,9 @@ package final class Node {
         reporter.use(applied, fresh)
         frontEnd.reload(applied, fresh)
         replica.useEvidenceKeys(fresh.evidence.keys(for: applied))
+        metrics.outcomes.add(flows: applied.flows.map(\.name))
+        host.log.info("node", "configuration reloaded", ["hash": .count(reporter.settings.hash.own)])
+        host.log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
     }
 
     /// When the next iteration is due, apart from the replica's own deadline.
@@ -140,22 +154,18 @@ package final class Node {
 
     package func nextAction() -> Action? { actions.isEmpty ? nil : actions.remove(at: 0) }
 
-    private var now: Instant { frontEnd.clocks.now }
-    private var wall: WallTime { frontEnd.clocks.wall }
+    var now: Instant { frontEnd.clocks.now }
+    var wall: WallTime { frontEnd.clocks.wall }
     private var isSweep: Bool { nextSweepAt <= now }
 
     // MARK: Input
 
-    /// - Returns: the exchange, if it is an authorised request about the process, which the driver answers.
-    package func receive(_ request: Request, on context: UInt64, _ replica: inout ReplicaNode)
-        -> Exchange?
-    {
-        guard let exchange = frontEnd.receive(request, on: context, &replica) else { return nil }
+    package func receive(_ request: Request, on context: UInt64, _ replica: inout ReplicaNode) {
+        guard let exchange = frontEnd.receive(request, on: context, &replica) else { return }
         guard let actions = administration.serve(request, exchange, &replica, at: frontEnd.clocks)
-        else { return exchange }
+        else { return answer(exchange, replica) }
         needsTurn = true
         perform(actions)
-        return nil
     }
 
     /// Forgets the requests whose connections have closed; call it before a connection's slot is reused.
@@ -166,7 +176,7 @@ package final class Node {
         }
     }
 
-    package func identityProbed(_ result: Result<PeerIdentity, ProbeFailure>) {
+    func identityProbed(_ result: Result<PeerIdentity, ProbeFailure>) {
         administration.probeEnded(result)
         needsTurn = true
     }
@@ -174,6 +184,7 @@ package final class Node {
     // MARK: One loop iteration
 
     package func beginTurn(_ replica: inout ReplicaNode) -> [Step] {
+        if isSweep { shareStatus(&replica) }
         needsTurn = false
         frontEnd.needsTurn = false
         frontEnd.refusedOpens.follow(openedCount: replica.machine.openedCount)
@@ -226,13 +237,15 @@ package final class Node {
             if !observations.isEmpty {
                 reporter.note(observations, at: now, logTime: frontEnd.clocks.logTime(of: replica))
             }
-            actions.append(
-                .count(observations, disputedFlows: disputes.report(observations, replica.raft))
-            )
+            metrics.outcomes.collect(observations, from: replica)
+            for flow in disputes.report(observations, replica.raft) {
+                metrics.outcomes.countDispute(in: flow)
+            }
             followMembers(&replica)
         case .carryOut:
             // Responses may submit or read again, which fills the replica's output.
             swap(&output, &replica.output)
+            metrics.countWrites(of: output)
             actions.append(.startIO)
         }
     }
@@ -247,7 +260,17 @@ package final class Node {
         frontEnd.resumeRetriesOfChecks(&replica)
     }
 
+    private func note(_ notice: Notice, _ replica: borrowing ReplicaNode) {
+        NoticeLog(host.log, describe: host.describe).write(notice, placement: replica.placementView)
+        metrics.count(notice)
+        switch notice {
+        case .installed, .digest(.startsAnew): end(.startsAnew)
+        default: break
+        }
+    }
+
     private func resumeRequests(_ replica: inout ReplicaNode) {
+        for notice in output.notices { note(notice, replica) }
         for notice in output.notices {
             perform(administration.notice(notice, replica, at: now))
             if case .transferEnded = notice { stop.transferEnded() }
@@ -323,6 +346,7 @@ package final class Node {
         if hasWebhooks || hasDialled || dialer.isDue(replica, at: now) { needsTurn = true }
         guard isSweep else { return }
         nextSweepAt = now.advanced(by: Self.sweepInterval)
+        quorumLog.observe(canCommit: replica.canCommit, at: now, log: host.log)
         actions.append(.sweep)
     }
 
@@ -384,7 +408,7 @@ package final class Node {
     /// Starts a graceful stop, unless one has begun; carry out its actions.
     package func beginStopping(_ replica: inout ReplicaNode) {
         guard !isStopping else { return }
-        actions.append(.stop(stop.begin(at: now)))
+        perform(stop.begin(at: now))
         updateLeaderPreference(&replica)
         continueStopping(&replica)
     }
@@ -404,7 +428,24 @@ package final class Node {
         )
         frontEnd.shutdown = stop.phase
         guard let action else { return }
-        actions.append(.stop(action))
+        perform(action)
         needsTurn = true
     }
+
+    private func perform(_ action: StopSequence.Action) {
+        switch action {
+        case .drain: actions.append(.drain)
+        case .closePort: actions.append(.closePort)
+        case .exit: end(.stopped)
+        }
+    }
+
+    /// Why the driver must run no further iteration; a node that was told to stop does not restart.
+    package var ending: Ending? { gravestEnding.map { isStopping ? max($0, .stopped) : $0 } }
+
+    /// Makes this iteration the last one; of several reasons the gravest counts.
+    package func end(_ reason: Ending) { gravestEnding = max(gravestEnding ?? reason, reason) }
+
+    /// The last iteration ends every wait.
+    private var isLastTurn: Bool { gravestEnding != nil }
 }

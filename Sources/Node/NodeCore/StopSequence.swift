@@ -6,9 +6,8 @@ import Telemetry
 import Verification
 
 /// A graceful stop: the node drains, closes its port, transfers leadership, and exits once nothing waits for it.
-package struct StopSequence {
-    package enum Action {
-        /// Close each connection after its next response.
+struct StopSequence {
+    enum Action {
         case drain
         case closePort
         case exit

@@ -10,6 +10,7 @@ private import Journal
 private import Raft
 private import Reactor
 private import Replica
+private import Store
 private import Verification
 
 /// Runs a node until it is told to stop; one that `joins` founds no cluster, and waits to be added to one.
@@ -60,11 +61,11 @@ package func serve(configurationAt path: String, joins: Bool = false) -> Int32 {
     if !Allocator.avoidPauses() {
         log.warning("node", "cannot tune the allocator; checkpoints may delay responses")
     }
-    var history = MetricsHistory()
+    let history = ProcessHistory()
     history.loadedFiles = FileWatch(configuration.reloadedFiles)
     do {
         while true {
-            let ending = try run(&configuration, joins: joins, &secrets, tls, &history, log)
+            let ending = try run(&configuration, joins: joins, &secrets, tls, history, log)
             if let status = ending.exitStatus { return status }
         }
     } catch {
@@ -96,7 +97,7 @@ private func run(
     joins: Bool,
     _ secrets: inout Secrets,
     _ tls: NodeTLS,
-    _ history: inout MetricsHistory,
+    _ history: ProcessHistory,
     _ log: Log
 ) throws -> Ending {
     // Before any other thread: they inherit the blocked signals.
@@ -131,7 +132,7 @@ private func run(
             random: randomNumber
         ),
         at: now,
-        report: NoticeLog(log).write
+        report: NoticeLog(log, describe: describe).write
     )
     Allocator.releaseFreeMemory()
     // It has files of the state open, which would keep their room when they are removed.
@@ -168,15 +169,14 @@ private func run(
         secrets: secrets,
         tls: tls,
         log: log,
+        history: history,
         signals: signals,
         mailbox: mailbox,
         disk: threads,
         replica: replica,
         at: now
     )
-    loop.metrics.history = history
     var ending = try loop.run()
-    if ending == .startsAnew { history = loop.finalMetricsHistory() }
     // A signal may have changed them since the process began.
     (configuration, secrets) = (loop.configuration, loop.secrets)
     // Whatever the disk has is good for a start: a process that ends need not wait for the rest.

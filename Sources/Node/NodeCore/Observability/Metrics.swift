@@ -1,3 +1,6 @@
+import Journal
+import Raft
+import Replica
 package import Telemetry
 
 /// What a node counts and measures about itself.
@@ -25,6 +28,8 @@ package struct Metrics {
     package var electionsStarted: UInt64 = 0
     package var electionsWon: UInt64 = 0
     package var leaderChanges: UInt64 = 0
+    /// The last leader that was known, to count changes.
+    private var lastLeader: NodeID?
 
     package var stateBytesWritten: UInt64 = 0
     package var journalBytesWritten: UInt64 = 0
@@ -36,7 +41,7 @@ package struct Metrics {
     package var digestDisputes: UInt64 = 0
 
     /// What earlier loops of this process counted; the page adds it.
-    package var history = MetricsHistory()
+    var earlierTotals: MetricTotals = [:]
 
     package init() {}
 
@@ -48,5 +53,43 @@ package struct Metrics {
     package mutating func replicaTurned(nanoseconds: UInt64) {
         replicaTime.observe(nanoseconds: nanoseconds)
         longestReplicaTurn = max(longestReplicaTurn, nanoseconds)
+    }
+
+    mutating func countWrites(of output: borrowing ReplicaOutput) {
+        if let batch = output.batch { journalBytesWritten += batch.writtenBytes }
+        if let batch = output.background { stateBytesWritten += batch.writtenBytes }
+    }
+
+    mutating func count(_ notice: Notice) {
+        switch notice {
+        case .roleChanged(let change): count(change)
+        case .logDamaged: logDamages += 1
+        case .intakeDamaged: intakeDamages += 1
+        case .digest(.noMajority): digestDisputes += 1
+        default: break
+        }
+    }
+
+    private mutating func count(_ change: RoleChange) {
+        if change.role == .candidate { electionsStarted += 1 }
+        if change.role == .leader { electionsWon += 1 }
+        if let leader = change.leader, leader != lastLeader {
+            lastLeader = leader
+            leaderChanges += 1
+        }
+    }
+}
+
+/// The last value of each cumulative series, by name and labels.
+///
+/// A snapshot install or a rebuild replaces the `Node`, and with it everything that counts. The new one continues each
+/// series from here, so that no counter falls.
+package typealias MetricTotals = [[UInt8]: UInt64]
+
+extension DiskBatch {
+    fileprivate var writtenBytes: UInt64 {
+        var count: UInt64 = 0
+        for case .write(_, _, let bytes) in operations { count += UInt64(bytes.count) }
+        return count
     }
 }

@@ -290,7 +290,7 @@ extension MetricsPage {
         )
     }
 
-    mutating func writeIntegrity(_ replica: borrowing ReplicaNode, peers: PeerTransport) {
+    mutating func writeIntegrity(_ replica: borrowing ReplicaNode) {
         let condition = replica.condition
         text.gauge(
             "verdict_node_condition",
@@ -306,7 +306,7 @@ extension MetricsPage {
         text.counter(
             "verdict_peers_refused_total",
             "Peer handshakes refused because the peer's data directory was emptied or replaced.",
-            peers.refusedPeers
+            process.refusedPeers
         )
         text.gauge(
             "verdict_digest_index",

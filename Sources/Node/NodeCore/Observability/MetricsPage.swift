@@ -2,10 +2,8 @@ import API
 import Configuration
 import HTTP
 import Journal
-import NodeCore
 import Outbound
 import Raft
-import Reactor
 import Replica
 import Verification
 
@@ -13,39 +11,40 @@ import Verification
 ///
 /// `docs/reference/metrics.md` is generated from this page.
 struct MetricsPage {
-    private let node: NodeLoop
+    private let node: Node
+    let process: ProcessFacts
     let metrics: Metrics
     var text: PrometheusText
 
     /// With `recordsTotals`, `text.totals` holds the values that the next loop continues from.
-    init(of node: NodeLoop, recordsTotals: Bool = false) {
+    init(of node: Node, _ replica: borrowing ReplicaNode, recordsTotals: Bool = false) {
         self.node = node
+        process = node.facts(replica)
         metrics = node.metrics
-        text = PrometheusText(continuing: metrics.history.totals, recordsTotals: recordsTotals)
-        writeNode()
-        text.writeFindings(of: node.node, node.replica, node.processFacts)
-        writeHTTP(node.http)
-        writeDecisions(node.replica)
-        writeFeed(node.replica)
-        writeConsensus(node.replica)
-        writeLoop(node.replica)
-        writeJournal(node.replica, at: node.now)
-        writeState(node.replica)
-        writeScrub(node.replica)
-        writeIntake(node.replica, wall: node.wall)
-        writeIntegrity(node.replica, peers: node.peers)
-        writePeers(node.replica)
-        let senders = node.node
-        text.writeWebhooks(senders.webhooks.endpoints, node.replica, at: node.frontEnd.clocks)
-        text.writeDials(of: senders, node.replica)
-        text.writeChecks(senders.checkers)
-        writeCredentials()
-        writeProcess(.measure())
+        text = PrometheusText(continuing: metrics.earlierTotals, recordsTotals: recordsTotals)
+        writeNode(replica)
+        text.writeFindings(of: node, replica, process)
+        writeHTTP(process.http)
+        writeDecisions(replica)
+        writeFeed(replica)
+        writeConsensus(replica)
+        writeLoop(replica)
+        writeJournal(replica, at: node.now)
+        writeState(replica)
+        writeScrub(replica)
+        writeIntake(replica, wall: node.wall)
+        writeIntegrity(replica)
+        writePeers(replica)
+        text.writeWebhooks(node.webhooks.endpoints, replica, at: node.frontEnd.clocks)
+        text.writeDials(of: node, replica)
+        text.writeChecks(node.checkers)
+        writeCredentials(replica)
+        writeProcess(node.process.usage)
     }
 
-    private mutating func writeNode() {
+    private mutating func writeNode(_ replica: borrowing ReplicaNode) {
         let configuration = node.configuration
-        let membership = node.replica.raft.membership
+        let membership = replica.raft.membership
         text.begin(
             "verdict_build_info",
             .gauge,
@@ -53,7 +52,7 @@ struct MetricsPage {
         )
         text.sample(
             [
-                ("version", VerdictVersion.text), ("node", String(configuration.node.number)),
+                ("version", Release.current.version), ("node", String(configuration.node.number)),
                 ("region", configuration.region),
             ],
             1
@@ -61,27 +60,27 @@ struct MetricsPage {
         text.gauge(
             "verdict_uptime_seconds",
             "Time since the process started.",
-            metrics.history.uptimeSeconds
+            process.uptimeSeconds
         )
         text.gauge(
             "verdict_ready",
             "1 while /readyz returns 200.",
-            node.health.readiness(node.replica).status == 200
+            node.frontEnd.health.readiness(replica).status == 200
         )
         text.gauge(
             "verdict_routable",
             "1 while /routez returns 200.",
-            node.health.routability(node.replica).status == 200
+            node.frontEnd.health.routability(replica).status == 200
         )
         text.gauge(
             "verdict_behind",
             "1 while the node follows a leader but is more than 3 s behind it.",
-            node.replica.lag(at: node.now) == .behind
+            replica.lag(at: node.now) == .behind
         )
         text.gauge(
             "verdict_cluster_nodes",
             "Members, including this node and learners.",
-            node.peers.memberLinks.count + 1
+            process.links.count + 1
         )
         text.gauge("verdict_cluster_voters", "Members that vote.", membership.voters.count)
         text.gauge(
@@ -91,7 +90,7 @@ struct MetricsPage {
         )
     }
 
-    private mutating func writeHTTP(_ http: HTTPServer) {
+    private mutating func writeHTTP(_ http: ProcessFacts.HTTPCounters) {
         text.histogram(
             "verdict_http_request_duration_seconds",
             "Time from a complete request to its response, by route.",
@@ -109,26 +108,26 @@ struct MetricsPage {
             "Requests without a valid token or signature.",
             node.frontEnd.metrics.unauthenticated
         )
-        text.gauge("verdict_http_connections", "Open HTTP connections.", http.connectionCount)
+        text.gauge("verdict_http_connections", "Open HTTP connections.", node.host.connections.connectionCount)
         text.counter(
             "verdict_http_connections_accepted_total",
             "HTTP connections accepted.",
-            http.counters.accepted
+            http.accepted
         )
         text.counter(
             "verdict_http_connections_refused_total",
             "HTTP connections refused at the connection limit.",
-            http.counters.refused
+            http.refused
         )
         text.counter(
             "verdict_http_received_bytes_total",
             "Bytes received over HTTP.",
-            http.counters.bytesReceived
+            http.bytesReceived
         )
         text.counter(
             "verdict_http_sent_bytes_total",
             "Bytes sent over HTTP.",
-            http.counters.bytesSent
+            http.bytesSent
         )
     }
 
@@ -255,9 +254,9 @@ struct MetricsPage {
     }
 
     private mutating func writePeers(_ replica: borrowing ReplicaNode) {
-        let links = node.peers.memberLinks
+        let links = process.links
         let states = replica.peerStates
-        func each<Value>(_ value: (PeerLink) -> Value) -> [(String, Value)] {
+        func each<Value>(_ value: (ProcessFacts.Link) -> Value) -> [(String, Value)] {
             links.map { (String($0.peer.number), value($0)) }
         }
         text.gauge(
@@ -297,28 +296,28 @@ struct MetricsPage {
             "verdict_peer_queued_bytes",
             "Bytes queued for the peer.",
             by: "peer",
-            each { $0.stream?.output.count ?? 0 }
+            each(\.queuedBytes)
         )
     }
 
-    private mutating func writeCredentials() {
-        let terms = node.tls.earliestTerms
+    private mutating func writeCredentials(_ replica: borrowing ReplicaNode) {
+        let terms = process.certificateTerms
         text.gauge(
             "verdict_certificate_expiry_timestamp_seconds",
             "Unix time at which a certificate in use expires.",
             by: "use",
-            terms.map { ($0.use, UInt64(clamping: $0.end)) }
+            terms.map { ($0.use, $0.end) }
         )
         text.gauge(
             "verdict_certificate_lifetime_seconds",
             "Time from that certificate's start to its expiry.",
             by: "use",
-            terms.map { ($0.use, UInt64($0.lifetime)) }
+            terms.map { ($0.use, $0.lifetimeSeconds) }
         )
         text.gauge(
             "verdict_disk_free_bytes",
             "Free space of the data directory's file system, including journal.reserve_mib.",
-            UInt64(Headroom.freeBytes(node.configuration) ?? 0)
+            process.freeDiskBytes ?? 0
         )
         text.gauge(
             "verdict_client_expiry_timestamp_seconds",
@@ -343,24 +342,24 @@ struct MetricsPage {
             "TLS handshakes that failed or timed out, by port.",
             by: "port",
             [
-                ("http", node.http.counters.handshakeFailures),
-                ("peer", node.peers.handshakeFailures),
+                ("http", process.http.handshakeFailures),
+                ("peer", process.peerHandshakeFailures),
             ]
         )
         text.gauge(
             "verdict_configuration_hash",
             "Hash of the running settings that should be equal on all nodes, without secrets. Files that differ only in a stated default share one.",
-            node.node.reporter.agreedSettingsHash(node.replica)
+            node.reporter.agreedSettingsHash(replica)
         )
         text.gauge(
             "verdict_last_reload_successful",
             "0 if the last reload left old settings, secrets or certificates in use.",
-            node.refusedReload == nil
+            process.refusedReload == nil
         )
         text.gauge(
             "verdict_settings_awaiting_restart",
             "Top-level settings that the last reload found changed, but that need a restart.",
-            metrics.history.settingsAwaitingRestart.count
+            process.settingsAwaitingRestart.count
         )
         text.gauge(
             "verdict_may_move",
@@ -384,7 +383,7 @@ struct MetricsPage {
         text.gauge(
             "process_start_time_seconds",
             "Unix time of the process's start.",
-            Seconds.milliseconds(Int64(clamping: metrics.history.startMilliseconds))
+            Seconds.milliseconds(Int64(clamping: process.startMilliseconds))
         )
     }
 }

@@ -3,15 +3,20 @@ import Digest
 import Journal
 import Raft
 import Replica
-import Store
-import Telemetry
+package import Store
+package import Telemetry
 import Verification
 
 /// Writes the replica's notices to the operator's log.
-struct NoticeLog {
+package struct NoticeLog {
     private let log: Log
+    private let describe: (any Error) -> String
 
-    init(_ log: Log) { self.log = log }
+    /// `describe` gives the text of a disk error.
+    package init(_ log: Log, describe: @escaping (any Error) -> String) {
+        self.log = log
+        self.describe = describe
+    }
 
     func write(_ notice: Notice, placement: @autoclosure () -> PlacementView) {
         switch notice {
@@ -226,7 +231,7 @@ struct NoticeLog {
         }
     }
 
-    func write(_ notice: IndexNotice) {
+    package func write(_ notice: IndexNotice) {
         switch notice {
         case .corrupt(let reason):
             log.warning(

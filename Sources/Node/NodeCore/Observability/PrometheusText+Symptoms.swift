@@ -1,14 +1,13 @@
-package import API
+import API
 import Configuration
 import Findings
-package import NodeCore
-package import Outbound
-package import Replica
+import Outbound
+import Replica
 import Verification
 
-/// The metrics of findings, requests and services; they need no event loop, so nodes in virtual time have them too.
+/// The metrics of findings, requests and services.
 extension PrometheusText {
-    package mutating func writeFindings(
+    mutating func writeFindings(
         of node: Node,
         _ replica: borrowing ReplicaNode,
         _ process: ProcessFacts
@@ -31,7 +30,7 @@ extension PrometheusText {
         }
     }
 
-    package mutating func writeRequests(_ requests: RequestCounters) {
+    mutating func writeRequests(_ requests: RequestCounters) {
         begin(
             "verdict_http_requests_total",
             .counter,
@@ -42,7 +41,7 @@ extension PrometheusText {
         }
     }
 
-    package mutating func writeWebhooks(
+    mutating func writeWebhooks(
         _ endpoints: [WebhookEndpoint],
         _ replica: borrowing ReplicaNode,
         at clocks: Clocks
@@ -76,7 +75,7 @@ extension PrometheusText {
         }
     }
 
-    package mutating func writeDials(of node: Node, _ replica: borrowing ReplicaNode) {
+    mutating func writeDials(of node: Node, _ replica: borrowing ReplicaNode) {
         let dialer = node.dialer
         begin(
             "verdict_dials_total",
@@ -114,7 +113,7 @@ extension PrometheusText {
         )
     }
 
-    package mutating func writeChecks(_ checkers: Checkers) {
+    mutating func writeChecks(_ checkers: Checkers) {
         let all = checkers.current.compactMap { checker in
             checkers.statistics[checker.name].map { (checker.name, $0) }
         }

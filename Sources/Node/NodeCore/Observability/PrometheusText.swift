@@ -20,13 +20,13 @@ package struct PrometheusText {
 
     package private(set) var bytes: [UInt8] = []
     /// The earlier value of each cumulative series; with `recordsTotals`, the value written here.
-    package private(set) var totals: [[UInt8]: UInt64]
+    package private(set) var totals: MetricTotals
     private let recordsTotals: Bool
     private var family = ""
     private var carry: Carry?
     private var sampleStart = 0
 
-    package init(continuing totals: [[UInt8]: UInt64], recordsTotals: Bool = false) {
+    package init(continuing totals: MetricTotals, recordsTotals: Bool = false) {
         self.totals = totals
         self.recordsTotals = recordsTotals
         bytes.reserveCapacity(192 * 1024)

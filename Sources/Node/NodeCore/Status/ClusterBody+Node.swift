@@ -55,7 +55,7 @@ extension ClusterBody {
         cluster = configuration.cluster
         links = Self.links(replica, at: now)
         for at in links.indices where links[at].from == node {
-            links[at].tlsError = process.tlsFailures[links[at].to]
+            links[at].tlsError = process.links.first { $0.peer.number == links[at].to }?.tlsFailure
         }
         level = replica.machine.level.number
         bestLeader = placement.best?.number
@@ -100,7 +100,7 @@ extension ClusterBody {
                 own.add(
                     NodeDetails(
                         intake: replica.intakeDepth(wall: clocks.wall),
-                        certificates: process.certificates
+                        certificates: process.certificateTerms.ownCertificates
                     )
                 )
                 own.add(replica.vitals(at: now))

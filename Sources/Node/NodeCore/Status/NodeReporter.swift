@@ -4,8 +4,8 @@ import Digest
 import Findings
 import HTTP
 import Outbound
-package import Raft
-package import Replica
+import Raft
+import Replica
 import Verification
 
 /// Keeps this node's recent results, and makes the report that it tells its peers.
@@ -67,7 +67,7 @@ package final class NodeReporter {
     }
 
     /// The hash of the settings for the metrics, which is equal on all nodes whose files mean the same.
-    package func agreedSettingsHash(_ replica: borrowing ReplicaNode) -> UInt64 {
+    func agreedSettingsHash(_ replica: borrowing ReplicaNode) -> UInt64 {
         let reports = replica.peerStates.compactMap(\.diagnostics).map(NodeReport.init)
         return settings.hash.agreed(with: reports.compactMap(Self.settingsHash))
     }
@@ -100,10 +100,10 @@ package final class NodeReporter {
         }
     }
 
-    package func isDue(at now: Instant) -> Bool { nextReportAt <= now }
+    func isDue(at now: Instant) -> Bool { nextReportAt <= now }
 
     /// Sends the report to the peers.
-    package func share(_ process: ProcessFacts, of node: Node, _ replica: inout ReplicaNode) {
+    func share(_ process: ProcessFacts, of node: Node, _ replica: inout ReplicaNode) {
         nextReportAt = node.frontEnd.clocks.now.advanced(by: Self.interval)
         var shared = report(process, of: node, replica)
         shared.findings = Array(shared.findings.prefix(Self.maxSharedFindings))

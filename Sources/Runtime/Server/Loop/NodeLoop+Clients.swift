@@ -12,8 +12,7 @@ extension NodeLoop {
         // A closed connection's exchange goes before its slot is reused.
         node.takeAbandoned(&replica)
         switch input {
-        case .request(let request):
-            if let exchange = node.receive(request, on: context, &replica) { answer(exchange) }
+        case .request(let request): node.receive(request, on: context, &replica)
         case .timedOut: frontEnd.refuse(unrouted: context, .requestTimedOut)
         case .malformed(let error):
             frontEnd.metrics.malformed += 1

@@ -16,13 +16,8 @@ extension NodeConfiguration {
 
 /// Replaces flows, targets, carriers, checkers, webhooks, secrets and certificates while the node runs.
 extension NodeLoop {
-    private static let certificateFailure: StaticString =
+    static let certificateFailure: StaticString =
         "certificates not reloaded; the old ones stay in use"
-
-    /// Any reader may see it, so the details stay in the log.
-    var refusedReload: String? {
-        metrics.history.refusedReload ?? (tls.hasFailure ? "\(Self.certificateFailure)" : nil)
-    }
 
     /// The end of a `SIGHUP`: everything is replaced, or nothing.
     func finishReload() {
@@ -36,7 +31,7 @@ extension NodeLoop {
                 error.message,
                 ["error": .text(error.detail), "changed": .text("nothing")]
             )
-            metrics.history.refusedReload = "\(error.message)"
+            history.refusedReload = "\(error.message)"
             reloadReader.finish(succeeded: false, error.detail)
         }
     }
@@ -51,14 +46,14 @@ extension NodeLoop {
         }
         if hadTLS || tls.settings != TLSSettings() { useOwnCertificates() }
         use(configuration.applying(newer), files.secrets)
-        metrics.history.refusedReload = nil
-        metrics.history.settingsAwaitingRestart = configuration.settingsNeedingRestart(in: newer)
+        history.refusedReload = nil
+        history.settingsAwaitingRestart = configuration.settingsNeedingRestart(in: newer)
         var warnings = warn(about: files)
         // Kubernetes delivers a changed Secret late, so a reload can come before its files.
-        if metrics.history.loadedFiles?.isUnchanged == true {
+        if history.loadedFiles?.isUnchanged == true {
             warnings.append("the node's files have not changed since it last loaded them")
         }
-        metrics.history.loadedFiles = files.watch
+        history.loadedFiles = files.watch
         return warnings
     }
 
@@ -90,13 +85,6 @@ extension NodeLoop {
         let budget = Headroom.connectionBudget(applied, log: log)
         http.maxConnections = budget.clients
         node.reload(applied, fresh, budget, &replica)
-        metrics.outcomes.add(flows: applied.flows.map(\.name))
-        log.info(
-            "node",
-            "configuration reloaded",
-            ["hash": .count(node.reporter.settings.hash.own)]
-        )
-        log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
     }
 
     /// Logs and returns what the operator still has to do.
@@ -112,7 +100,7 @@ extension NodeLoop {
         for warning in warnings {
             log.warning("node", "check the configuration", ["finding": .text(warning)])
         }
-        let names = metrics.history.settingsAwaitingRestart.joined(separator: ", ")
+        let names = history.settingsAwaitingRestart.joined(separator: ", ")
         guard !names.isEmpty else { return warnings }
         let message: StaticString =
             "the configuration has changed, but these settings need a restart"

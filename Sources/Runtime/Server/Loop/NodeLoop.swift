@@ -24,8 +24,7 @@ final class NodeLoop {
     let node: Node
     let tls: NodeTLS
     let log: Log
-    var metrics = Metrics()
-    private var quorumLog = QuorumLog()
+    let history: ProcessHistory
     var reloadReader = ReloadReader()
 
     private let poller: Poller
@@ -43,22 +42,18 @@ final class NodeLoop {
     var now: Instant { frontEnd.clocks.now }
     var wall: WallTime { frontEnd.clocks.wall }
     var clusterTime: WallTime { frontEnd.clocks.cluster }
-    var health: Health { frontEnd.health }
 
     private var events: [Poller.Event] = []
     private var mail: [LoopMessage] = []
     /// Nanoseconds of this turn that the replica spent on replication ahead of it, and on what the disks have done.
     private var replicaTime: UInt64 = 0
-    /// Set once the loop is to end.
-    private(set) var ending: Ending?
-    /// The last leader that was known, to count changes.
-    private var lastLeader: NodeID?
 
     init(
         configuration: NodeConfiguration,
         secrets: Secrets,
         tls: NodeTLS,
         log: Log,
+        history: ProcessHistory,
         signals: consuming SignalSource,
         mailbox: Mailbox<LoopMessage>,
         disk: DiskThreads,
@@ -67,6 +62,7 @@ final class NodeLoop {
     ) throws(SystemError) {
         self.tls = tls
         self.log = log
+        self.history = history
         self.signals = signals
         self.mailbox = mailbox
         self.disk = disk
@@ -76,7 +72,6 @@ final class NodeLoop {
             wall: WallTime(milliseconds: Clock.wallMilliseconds()),
             replica
         )
-        self.metrics.outcomes = OutcomeMetrics(flows: configuration.flows.map(\.name))
         poller = try Poller()
         let refusal = Problem.overloaded(retryAfter: 1).response
         let budget = Headroom.connectionBudget(configuration, log: log)
@@ -113,6 +108,14 @@ final class NodeLoop {
             secrets,
             budget,
             host: host,
+            process: ServerProcess(
+                dataDirectory: configuration.dataDirectory,
+                http: http,
+                peers: peers,
+                tls: tls,
+                history: history
+            ),
+            continuing: history.totals,
             connect: outbound.connect,
             senderContext: context,
             &replica,
@@ -157,19 +160,13 @@ final class NodeLoop {
             if events.count == Poller.maxEvents { attendToConsensus() }
             turn()
             Allocator.useHugePages()
-            metrics.turned(nanoseconds: Clock.monotonic() - now.nanoseconds)
-            guard let ending else { continue }
+            node.metrics.turned(nanoseconds: Clock.monotonic() - now.nanoseconds)
+            guard let ending = node.ending else { continue }
             // Its sender waits for an answer, and a loop that starts again must have the new files.
             finishReload()
-            // Who was told to stop does not begin again.
-            return node.isStopping ? max(ending, .stopped) : ending
+            if ending == .startsAnew { history.totals = node.finalTotals(replica) }
+            return ending
         }
-    }
-
-    /// Ends the loop with this turn; of several reasons the gravest counts.
-    func end(_ reason: Ending) {
-        node.isLastTurn = true
-        ending = max(ending ?? reason, reason)
     }
 
     private func readClocks() {
@@ -197,13 +194,6 @@ final class NodeLoop {
     private func turn() {
         peers.connectDueLinks()
         takePeerEvents()
-        if node.nextSweepAt <= now {
-            let intake = replica.intakeDepth(wall: wall)
-            replica.broadcast(.details(NodeDetails(intake: intake, certificates: certificates)))
-            if node.reporter.isDue(at: now) {
-                node.reporter.share(processFacts, of: node, &replica)
-            }
-        }
         for step in node.beginTurn(&replica) {
             run(step)
             performActions()
@@ -219,9 +209,12 @@ final class NodeLoop {
         }
         switch step {
         case .replica(.replicate), .replica(.driveIndex): replicaTime += runTimed()
-        case .replica(.apply): metrics.applyTime.observe(nanoseconds: runTimed())
+        case .replica(.apply):
+            let time = runTimed()
+            node.metrics.applyTime.observe(nanoseconds: time)
         case .replica(.runReplica):
-            metrics.replicaTurned(nanoseconds: replicaTime + runTimed())
+            let time = replicaTime + runTimed()
+            node.metrics.replicaTurned(nanoseconds: time)
             replicaTime = 0
         default: node.run(step, &replica)
         }
@@ -233,17 +226,13 @@ final class NodeLoop {
             case .startIO: startIO()
             case .flush: flush()
             case .sweep: sweep()
-            case .count(let observations, let disputedFlows):
-                metrics.outcomes.collect(observations, from: replica)
-                for flow in disputedFlows { metrics.outcomes.countDispute(in: flow) }
             case .connect(let membership): peers.follow(membership)
             case .probeHealth(let peer): probe(peer)
             case .probeIdentity(let peer, let address): peers.probe(peer, at: address)
-            case .stop(.drain):
+            case .drain:
                 ServiceManager.notify(.stopping)
                 http.endKeepAlive()
-            case .stop(.closePort): http.drain(serve)
-            case .stop(.exit): end(.stopped)
+            case .closePort: http.drain(serve)
             }
         }
     }
@@ -285,19 +274,9 @@ final class NodeLoop {
     }
 
     private func startIO() {
-        if let batch = node.output.batch {
-            for case .write(_, _, let bytes) in batch.operations {
-                metrics.journalBytesWritten += UInt64(bytes.count)
-            }
-            disk.log.submit(batch)
-        }
+        if let batch = node.output.batch { disk.log.submit(batch) }
         for read in node.output.diskReads { disk.reading.submit(read) }
-        if let batch = node.output.background {
-            for case .write(_, _, let bytes) in batch.operations {
-                metrics.stateBytesWritten += UInt64(bytes.count)
-            }
-            disk.state.submit(batch)
-        }
+        if let batch = node.output.background { disk.state.submit(batch) }
         for read in node.output.loads { disk.thread(for: read).submit(read) }
         if let batch = node.output.intake { disk.intake.submit(batch) }
         for envelope in node.output.messages { peers.send(envelope) }
@@ -305,7 +284,13 @@ final class NodeLoop {
         // Peers work while this node responds.
         peers.flush()
         takePeerEvents()
-        for notice in node.output.notices { note(notice) }
+    }
+
+    private func takePeerEvents() {
+        while let event = peers.nextEvent() {
+            let reply = node.receive(event, connectedIncarnation: { peers.incarnation(of: $0) }, &replica)
+            if let reply { peers.perform(reply) }
+        }
     }
 
     private func takeSignals() {
@@ -315,7 +300,7 @@ final class NodeLoop {
                 reloadReader.start(replacing: configuration, secrets, mailbox: mailbox)
             case _ where node.isStopping:
                 log.warning("node", "second stop signal; stopping at once")
-                end(.stopped)
+                node.end(.stopped)
             default:
                 log.info("node", "stopping", ["signal": .number(Int64(signal))])
                 node.beginStopping(&replica)
@@ -330,9 +315,9 @@ final class NodeLoop {
         mailbox.drain(into: &mail)
         for message in mail {
             switch message {
-            case .disk(let completion): diskIsDone(completion)
-            case .state(let completion): stateIsWritten(completion)
-            case .intake(let completion): intakeIsDone(completion)
+            case .disk(let completion): node.diskIsDone(completion, &replica)
+            case .state(let completion): node.stateIsWritten(completion, &replica)
+            case .intake(let completion): node.intakeIsDone(completion, &replica)
             case .resolved(let slot, let result):
                 peers.resolved(slot: slot, result)
                 takePeerEvents()
@@ -345,58 +330,14 @@ final class NodeLoop {
         mail.removeAll(keepingCapacity: true)
     }
 
-    private func note(_ notice: Notice) {
-        NoticeLog(log).write(notice, placement: replica.placementView)
-        switch notice {
-        case .roleChanged(let change): count(change)
-        case .installed, .digest(.startsAnew): end(.startsAnew)
-        case .logDamaged: metrics.logDamages += 1
-        case .intakeDamaged: metrics.intakeDamages += 1
-        case .digest(.noMajority): metrics.digestDisputes += 1
-        default: break
-        }
-    }
-
-    private func count(_ change: RoleChange) {
-        if change.role == .candidate { metrics.electionsStarted += 1 }
-        if change.role == .leader { metrics.electionsWon += 1 }
-        if let leader = change.leader, leader != lastLeader {
-            lastLeader = leader
-            metrics.leaderChanges += 1
-        }
-    }
-
     /// Closes what took too long; every 250 ms.
     private func sweep() {
-        quorumLog.observe(canCommit: replica.canCommit, at: now, log: log)
         reloadChangedCertificates()
         peers.redialSilentLinks(replyTimeout: replica.raft.timing.replyTimeout)
         // A node that accepts no connections is of no use.
-        if !http.tick(serve) || !peers.tick() { end(.failed) }
+        if !http.tick(serve) || !peers.tick() { node.end(.failed) }
         takePeerEvents()
     }
-}
-
-/// Why a loop ended, the gravest reason last.
-enum Ending: Int, Comparable {
-    /// The disk has another state than the memory: another loop begins with that.
-    case startsAnew
-    case stopped
-    /// It cannot go on: a new process may.
-    case failed
-    case misconfigured
-
-    /// The process's; `nil` if it goes on.
-    var exitStatus: Int32? {
-        switch self {
-        case .startsAnew: nil
-        case .stopped: 0
-        case .failed: 1
-        case .misconfigured: 2
-        }
-    }
-
-    static func < (a: Ending, b: Ending) -> Bool { a.rawValue < b.rawValue }
 }
 
 /// The threads that work on a node's data directory.

@@ -1,61 +1,77 @@
-import NodeCore
-import Outbound
-import Providers
 import API
-import Configuration
 import HTTP
-import Journal
-import Raft
+import NodeCore
 import Reactor
-import Replica
-import Verification
 
-/// What a node reports about itself: the cluster, readiness and metrics.
-extension NodeLoop {
-    var processFacts: ProcessFacts {
+/// Answers the node's questions about its sockets, certificates and files.
+final class ServerProcess: NodeProcess {
+    private let dataDirectory: String
+    private let http: HTTPServer
+    private let peers: PeerTransport
+    private let tls: NodeTLS
+    private let history: ProcessHistory
+
+    init(
+        dataDirectory: String,
+        http: HTTPServer,
+        peers: PeerTransport,
+        tls: NodeTLS,
+        history: ProcessHistory
+    ) {
+        self.dataDirectory = dataDirectory
+        self.http = http
+        self.peers = peers
+        self.tls = tls
+        self.history = history
+    }
+
+    var facts: ProcessFacts {
         var facts = ProcessFacts()
-        facts.runningOut =
-            tls.expiryWarnings.map { "certificate \($0)" }
-            + Headroom.warnings(configuration, secrets, replica, at: clusterTime)
+        facts.runningOut = tls.expiryWarnings.map { "certificate \($0)" }
         facts.refusedReload = refusedReload
-        facts.settingsAwaitingRestart = metrics.history.settingsAwaitingRestart
-        facts.certificates = certificates
-        for link in peers.memberLinks { facts.tlsFailures[link.peer.number] = link.tlsFailure }
+        facts.settingsAwaitingRestart = history.settingsAwaitingRestart
+        facts.certificateTerms = certificateTerms
+        facts.links = peers.memberLinks.map(ProcessFacts.Link.init)
+        facts.http = http.counters
+        facts.refusedPeers = peers.refusedPeers
+        facts.peerHandshakeFailures = peers.handshakeFailures
+        facts.freeDiskBytes = try? FileDisk(directory: dataDirectory).free()
         facts.program = CommandLine.arguments.first ?? ""
+        facts.startMilliseconds = history.startMilliseconds
+        facts.uptimeSeconds = history.uptimeSeconds
         return facts
     }
 
-    var certificates: [NodeDetails.Certificate] {
-        tls.earliestTerms.compactMap { term in
-            let time = WallTime(milliseconds: UInt64(clamping: term.end) * 1000)
-            return NodeDetails.Certificate.Use(rawValue: term.use).map {
-                NodeDetails.Certificate(use: $0, expiresAt: time)
-            }
+    var certificateTerms: [ProcessFacts.CertificateTerm] {
+        tls.earliestTerms.map {
+            ProcessFacts.CertificateTerm(
+                use: $0.use,
+                end: UInt64(clamping: $0.end),
+                lifetimeSeconds: UInt64($0.lifetime)
+            )
         }
     }
 
-    func carriersBody() -> [UInt8] {
-        DialBody.carriers(CarrierStatus.all(of: node, replica), replica.machine) { json in
-            json.key("public")
-            json.beginArray()
-            for origin in configuration.publicOrigins { json.string(origin.text) }
-            json.endArray()
-            frontEnd.refusedCallbacks.write(at: clusterTime, to: &json)
-        }
+    var usage: ProcessUsage { .measure() }
+
+    func consoleResponse(to route: Route) throws(Problem) -> Response {
+        if route.kind == .consoleFile { return try ConsoleResponse.file(route.file) }
+        return route.isRedirect ? ConsoleResponse.redirect : try ConsoleResponse.file("index.html")
     }
 
-    func metricsPage() -> Response {
-        Response(
-            status: 200,
-            contentType: PrometheusText.contentType,
-            body: MetricsPage(of: self).text.bytes
-        )
+    /// Any reader may see it, so the details stay in the log.
+    private var refusedReload: String? {
+        history.refusedReload ?? (tls.hasFailure ? "\(NodeLoop.certificateFailure)" : nil)
     }
+}
 
-    /// The totals that the next loop of this process continues from.
-    func finalMetricsHistory() -> MetricsHistory {
-        var history = metrics.history
-        history.totals = MetricsPage(of: self, recordsTotals: true).text.totals
-        return history
+extension ProcessFacts.Link {
+    fileprivate init(_ link: PeerLink) {
+        self.init(to: link.peer)
+        isUp = link.isUp
+        bytesSent = link.bytesSent
+        bytesReceived = link.bytesReceived
+        queuedBytes = link.stream?.output.count ?? 0
+        tlsFailure = link.tlsFailure
     }
 }

@@ -1,6 +1,7 @@
 import API
 import Configuration
 import HTTP
+import NodeCore
 import Raft
 import Reactor
 import TLS
@@ -18,14 +19,6 @@ final class HTTPServer: Connections {
     }
     typealias Sink = (_ context: UInt64, Input) -> Void
 
-    struct Counters {
-        var accepted: UInt64 = 0
-        var refused: UInt64 = 0
-        var bytesReceived: UInt64 = 0
-        var bytesSent: UInt64 = 0
-        var handshakeFailures: UInt64 = 0
-    }
-
     /// Nanoseconds of an iteration for pipelined requests.
     private static let pipelineTime: UInt64 = 10_000_000
     /// Nanoseconds of an iteration for TLS handshakes, so that a burst of new clients does not delay the others.
@@ -34,7 +27,7 @@ final class HTTPServer: Connections {
     private static let crowdedIdle = Duration.seconds(1)
     private static let crowdedPause = Duration.milliseconds(100)
 
-    private(set) var counters = Counters()
+    private(set) var counters = ProcessFacts.HTTPCounters()
     var maxConnections: Int
     private let poller: Poller
     private let log: Log

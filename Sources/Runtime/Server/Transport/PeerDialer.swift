@@ -26,7 +26,7 @@ final class PeerDialer {
     private var lastGeneration: UInt64 = 0
     private var now: Instant
     private var readBuffer = [UInt8](repeating: 0, count: 256 * 1024)
-    private var events: [PeerTransport.Event] = []
+    private var events: [PeerEvent] = []
 
     init(
         _ configuration: NodeConfiguration,
@@ -52,7 +52,7 @@ final class PeerDialer {
 
     func setTime(_ now: Instant) { self.now = now }
 
-    func nextEvent() -> PeerTransport.Event? {
+    func nextEvent() -> PeerEvent? {
         while events.isEmpty, let decoding { decodeReply(on: decoding) }
         return events.isEmpty ? nil : events.removeFirst()
     }

@@ -1,5 +1,6 @@
 import API
 import Configuration
+import NodeCore
 import Raft
 import Reactor
 import Replica
@@ -10,22 +11,6 @@ import Telemetry
 /// After each call the owner takes `nextEvent()` until it is nil. Frames are decoded one at a time, so a hello is judged
 /// before the frame behind it. `PeerDialer` has this node's connections, and `PeerListener` those of the peers.
 final class PeerTransport {
-    enum Event {
-        /// A connection to the peer is open; the owner calls `greet`.
-        case opened(NodeID)
-        /// A peer has identified itself; the owner calls `finishHandshake`.
-        indirect case handshake(NodeID, incarnation: UInt64, PeerIdentity?)
-        case connected(NodeID)
-        /// `isBroken`: the peer's system says that the process is gone.
-        case disconnected(NodeID, isBroken: Bool)
-        case refused(by: NodeID, String, RefusalKind)
-        case message(PeerMessage, from: NodeID)
-        /// A node asks who listens here; the owner calls `answerProbe`.
-        case probeReceived
-        /// The identity of the node that `probe` has asked, or why there is none.
-        indirect case probeEnded(Result<PeerIdentity, ProbeFailure>)
-    }
-
     private let cluster: String
     private let node: NodeID
     private let incarnation: UInt64
@@ -107,7 +92,7 @@ final class PeerTransport {
         listener.closeConnectionsThatTLSRefuses(because: reason)
     }
 
-    func nextEvent() -> Event? {
+    func nextEvent() -> PeerEvent? {
         while true {
             if let event = dialer.nextEvent() { return event }
             guard let connection = listener.decoding, let input = listener.nextInput() else {
@@ -129,8 +114,18 @@ final class PeerTransport {
         }
     }
 
+    /// Carries out the node's reply to the last event.
+    func perform(_ reply: PeerReply) {
+        switch reply {
+        case .greet(let peer, let identity): dialer.greet(peer, identity: identity)
+        case .finishHandshake(let refusal, let identity):
+            finishHandshake(refusal: refusal, identity: identity)
+        case .answerProbe(let identity): answerProbe(identity: identity)
+        }
+    }
+
     /// Accepts the peer of the last `handshake` event, unless there is a refusal; `identity` is this node's.
-    func finishHandshake(refusal: IdentityRefusal?, identity: PeerIdentity?) {
+    private func finishHandshake(refusal: IdentityRefusal?, identity: PeerIdentity?) {
         if let link = dialer.decoding { return dialer.finishHandshake(on: link, refusal) }
         guard let connection = listener.decoding else {
             fatalError("invariant broken: no handshake is in progress")
@@ -167,7 +162,6 @@ final class PeerTransport {
     }
     func probe(_ peer: NodeID, at address: SocketAddress) { dialer.probe(peer, at: address) }
     func linkIsReady(_ event: Poller.Event) { dialer.linkIsReady(event) }
-    func greet(_ peer: NodeID, identity: PeerIdentity?) { dialer.greet(peer, identity: identity) }
     func send(_ envelope: ReplicaOutput.Envelope) { dialer.send(envelope) }
     func flush() { dialer.flush() }
 
@@ -182,7 +176,7 @@ final class PeerTransport {
     /// Returns false if connections can no longer be accepted.
     func tick() -> Bool { listener.tick() }
 
-    func answerProbe(identity: PeerIdentity?) {
+    private func answerProbe(identity: PeerIdentity?) {
         guard let connection = listener.decoding else { return }
         let welcome = HelloReply.welcome(incarnation: incarnation, identity: identity)
         listener.answerProbe(on: connection, with: welcome)

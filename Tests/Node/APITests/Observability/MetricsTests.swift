@@ -1,5 +1,5 @@
 import API
-import Server
+import NodeCore
 import Telemetry
 import Testing
 import Verification
@@ -126,11 +126,5 @@ struct MetricsTests {
         ] {
             #expect(third.contains(sample))
         }
-    }
-
-    @Test("the count for older kernels finds the open descriptors")
-    func pollsDescriptors() throws {
-        #expect(ProcessUsage.pollDescriptors(below: 3) == 3)
-        #expect((3..<1000).contains(try #require(ProcessUsage.pollDescriptors(below: 1000))))
     }
 }

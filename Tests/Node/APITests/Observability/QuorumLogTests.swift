@@ -1,5 +1,5 @@
 import Raft
-import Server
+import NodeCore
 import Telemetry
 import Testing
 import Verification

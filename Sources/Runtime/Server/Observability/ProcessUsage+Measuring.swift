@@ -1,16 +1,10 @@
 import Glibc
+package import NodeCore
 import Reactor
 import Text
 
-/// The resources that this process uses; a value is `nil` if the system does not report it.
-package struct ProcessUsage: Sendable {
-    package var cpuNanoseconds: UInt64?
-    package var residentBytes: UInt64?
-    package var virtualBytes: UInt64?
-    package var openDescriptors: UInt64?
-    package var maxDescriptors: UInt64?
-
-    package static func measure() -> ProcessUsage {
+extension ProcessUsage {
+    static func measure() -> ProcessUsage {
         var usage = ProcessUsage()
         var time = timespec()
         if unsafe clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time) == 0 {
