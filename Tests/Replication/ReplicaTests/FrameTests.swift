@@ -151,7 +151,10 @@ struct FrameTests {
                     let (frames, error) = FrameTests.decode(
                         FrameTests.frame(type: bytes[5], body: changed)
                     )
-                    guard frames.count == (error == nil ? 1 : 0) else {
+                    // The first byte of a message is its type, and none of these is known.
+                    let isSkipped =
+                        bytes[5] == Frame.Kind.message.rawValue && position == 0 && value != 1
+                    guard frames.count == (error == nil && !isSkipped ? 1 : 0) else {
                         Issue.record("\(frame), byte \(position): \(frames)")
                         return
                     }
@@ -165,6 +168,17 @@ struct FrameTests {
                 }
             }
         }
+    }
+
+    @Test("a message of an unknown type is skipped, but an empty or corrupt one is not")
+    func unknownMessage() {
+        let known = PeerFrame.message(.readIndex(round: 7))
+        let type = Frame.Kind.message.rawValue
+        let unknown = FrameTests.frame(type: type, body: [200, 1, 2, 3])
+        let (frames, error) = FrameTests.decode(unknown + known.encoded + unknown + unknown + known.encoded)
+        #expect(frames == [known, known] && error == nil)
+        #expect(FrameTests.decode(unknown.dropLast() + [4]).error == .badChecksum)
+        #expect(FrameTests.decode(FrameTests.frame(type: type, body: [])).error != nil)
     }
 
     @Test("noise with a good checksum is a message or an error, never a trap")

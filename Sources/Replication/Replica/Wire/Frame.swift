@@ -73,8 +73,25 @@ package struct FrameDecoder: Sendable {
 
     /// The next whole frame's meaning, or `nil` until more bytes have come.
     ///
+    /// A message of an unknown type is skipped, so that a later release can add one that this release may ignore.
+    ///
     /// - Throws: `WireError`; the stream cannot be read on after one.
     package mutating func next() throws(WireError) -> PeerFrame? {
+        while let (kind, body) = try nextBody() {
+            var reader = ByteReader(buffer, from: body.lowerBound, to: body.upperBound)
+            guard let frame = try PeerFrame(kind, from: &reader) else {
+                start = body.upperBound
+                continue
+            }
+            try reader.expectEnd()
+            start = body.upperBound
+            return frame
+        }
+        return nil
+    }
+
+    /// Where the next whole frame has its body, once both checksums are right.
+    private func nextBody() throws(WireError) -> (Frame.Kind, Range<Int>)? {
         // Before the rest of the header, which another version may have longer or shorter.
         guard buffer.count - start > Frame.magic.count else { return nil }
         for i in 0..<4 where buffer[start + i] != Frame.magic[i] { throw .badMagic }
@@ -100,11 +117,7 @@ package struct FrameDecoder: Sendable {
         guard CRC32C.checksum(of: buffer[bodyStart..<bodyStart + length]) == sum else {
             throw .badChecksum
         }
-        var reader = ByteReader(buffer, from: bodyStart, to: bodyStart + length)
-        let frame = try PeerFrame(kind, from: &reader)
-        try reader.expectEnd()
-        start = bodyStart + length
-        return frame
+        return (kind, bodyStart..<bodyStart + length)
     }
 }
 

@@ -39,7 +39,8 @@ extension PeerFrame {
         }
     }
 
-    init(_ kind: Frame.Kind, from reader: inout ByteReader) throws(WireError) {
+    /// `nil` for a message of an unknown type.
+    init?(_ kind: Frame.Kind, from reader: inout ByteReader) throws(WireError) {
         switch kind {
         case .hello:
             let cluster = try reader.block(limit: PeerFrame.maxTextLength, field: "cluster name")
@@ -71,7 +72,8 @@ extension PeerFrame {
             default: throw .invalid(field: "hello reply")
             }
         case .message:
-            self = .message(try PeerMessage(from: &reader))
+            guard let message = try PeerMessage(from: &reader) else { return nil }
+            self = .message(message)
         }
     }
 }
@@ -175,7 +177,8 @@ extension PeerMessage {
         }
     }
 
-    init(from reader: inout ByteReader) throws(WireError) {
+    /// `nil` for an unknown tag.
+    init?(from reader: inout ByteReader) throws(WireError) {
         switch try reader.byte() {
         case Tag.raft: self = .raft(try Message(from: &reader))
         case Tag.forward: self = .forward(try Forward(from: &reader))
@@ -219,7 +222,7 @@ extension PeerMessage {
                 try reader.block(limit: PeerFrame.maxPayloadLength, field: "diagnostics")
             )
         case Tag.stopForRemoval: self = .stopForRemoval(term: Term(try reader.uint64()))
-        default: throw .invalid(field: "message type")
+        default: return nil
         }
     }
 }
