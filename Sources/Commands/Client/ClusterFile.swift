@@ -7,8 +7,8 @@ package import TLS
 import Text
 
 /// A `cluster.json`: where the nodes of a cluster are, and what its callers need to be let in.
-package struct ClusterFile: Codable, Sendable {
-    package struct Node: Codable, Sendable {
+package struct ClusterFile: Encodable, Sendable {
+    package struct Node: Encodable, Sendable {
         package var node: Int
         package var region: String
         package var http: String
@@ -40,13 +40,10 @@ package struct ClusterFile: Codable, Sendable {
     }
     package enum Role: String, Sendable { case ingest, read, operate }
     /// Each is optional, so that a person holds only the tokens that they need.
-    package struct Tokens: Codable, Sendable {
+    package struct Tokens: Encodable, Sendable {
         private var byRole: [String: String]
 
         package init(_ byRole: [String: String]) { self.byRole = byRole }
-        package init(from decoder: any Decoder) throws {
-            byRole = try [String: String](from: decoder)
-        }
         package func encode(to encoder: any Encoder) throws { try byRole.encode(to: encoder) }
 
         package var ingest: String { get throws(CommandFailure) { try token(.ingest) } }
@@ -121,7 +118,7 @@ package struct ClusterFile: Codable, Sendable {
         var file: ClusterFile
         do throws(ConfigurationError) {
             source = try ConfigurationFile(readingText: path)
-            file = try ClusterFileDecoder.decode(source)
+            file = try ClusterFile(reading: ClusterFileValue(parsing: source))
         } catch {
             throw CommandFailure(.usage, "\(error)")
         }
@@ -199,18 +196,6 @@ extension ClusterFile.Node {
     package var origin: WebOrigin? { WebOrigin(http) }
     /// The host and port of `http`.
     package var host: String { origin.map { $0.address.description } ?? "" }
-
-    /// Only the number and the origin are required.
-    package init(from decoder: any Decoder) throws {
-        let container = try decoder.container(keyedBy: CodingKeys.self)
-        node = try container.decode(Int.self, forKey: .node)
-        http = try container.decode(String.self, forKey: .http)
-        region = try container.decodeIfPresent(String.self, forKey: .region) ?? ""
-        `public` = try container.decodeIfPresent(String.self, forKey: .public) ?? http
-        peer = try container.decodeIfPresent(String.self, forKey: .peer) ?? ""
-        pid = try container.decodeIfPresent(Int32.self, forKey: .pid)
-        data = try container.decodeIfPresent(String.self, forKey: .data) ?? ""
-    }
 
     private enum CodingKeys: CodingKey { case node, region, http, `public`, peer, pid, data }
 

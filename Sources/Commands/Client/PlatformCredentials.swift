@@ -1,17 +1,17 @@
 package import Digest
 
 /// What each voice platform signs with, as `cluster.json` has it so that calls can be simulated.
-package struct PlatformCredentials: Codable, Sendable {
-    package struct Shared: Codable, Sendable {
+package struct PlatformCredentials: Encodable, Sendable {
+    package struct Shared: Encodable, Sendable {
         package var secret: String
     }
-    package struct Vonage: Codable, Sendable {
+    package struct Vonage: Encodable, Sendable {
         package var secret: String
         package var apiKey: String
 
         private enum CodingKeys: String, CodingKey { case secret, apiKey = "api_key" }
     }
-    package struct Telnyx: Codable, Sendable {
+    package struct Telnyx: Encodable, Sendable {
         var privateSeedHex: String
 
         package var key: Ed25519.PrivateKey? {
@@ -20,7 +20,7 @@ package struct PlatformCredentials: Codable, Sendable {
 
         private enum CodingKeys: String, CodingKey { case privateSeedHex = "private_seed_hex" }
     }
-    package struct Bandwidth: Codable, Sendable {
+    package struct Bandwidth: Encodable, Sendable {
         package var username: String
         package var password: String
     }

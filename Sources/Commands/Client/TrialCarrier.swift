@@ -1,7 +1,7 @@
 import Digest
 
 /// The account at `verdict phone` through which a local cluster dials: `phone` in `cluster.json`.
-package struct TrialCarrier: Codable, Sendable {
+package struct TrialCarrier: Encodable, Sendable {
     /// Numbers from the range that is reserved for fiction.
     package static let callerID = "+12025550100"
     package static let handset = "+12025550101"

@@ -1,7 +1,7 @@
 import Digest
 
 /// Where a local cluster expects the example checker: `checker` in `cluster.json`.
-package struct TrialChecker: Codable, Sendable {
+package struct TrialChecker: Encodable, Sendable {
     /// Its flow's line in a node's configuration.
     package static func flow(agentURL: String?) -> String {
         let agent = agentURL.map { #", agent_key: "*", agent_url: "\#($0)""# } ?? ""

@@ -12,8 +12,8 @@ struct ConversionRuleTests {
         "Terminal.swift",
         // The operator's own files, of limited size, which Foundation decodes for their parsers.
         "ConfigurationFile+Reading.swift", "TrustedKeys+Reading.swift",
-        // Commands decode what Verdict wrote, and the user's own cluster file. No node does.
-        "JSON.swift", "ClusterFileDecoder.swift", "AuditState.swift",
+        // Commands decode what Verdict wrote. No node does.
+        "JSON.swift", "AuditState.swift",
     ]
 
     /// `String(cString:)` is not among them: it takes the system's messages and the environment.
