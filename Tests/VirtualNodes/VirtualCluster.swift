@@ -2,25 +2,16 @@
 import API
 import Configuration
 import HTTP
+import NodeCore
 import Raft
 import Replica
+import Store
 import Telemetry
 import Testing
 import Verification
 
 /// Nodes in this process and in virtual time, with their configuration files in memory.
 final class VirtualCluster: TestCluster {
-    /// The configurations of the nodes' latest starts.
-    private final class Started {
-        var nodes: [NodeID: NodeConfiguration] = [:]
-        var founders = Int.max
-        var joining: Set<NodeID> = []
-        var usesDataFiles = false
-        var maxFlows = VerificationLimits().flows
-        var level = Release.current.level
-        var hasSlowHeartbeat = false
-    }
-
     let directory = "/cluster"
     let document: ClusterDocument
     let replicas: Cluster
@@ -29,49 +20,23 @@ final class VirtualCluster: TestCluster {
     private(set) var nodes: [Int: VirtualNode] = [:]
     /// A dead process refuses probes; a dead host is `unreachable`.
     var healthOfDeadNodes = PeerHealth.notReady
-    private let started = Started()
+    /// The newest level of the nodes that start from now on.
+    var supportedLevel = Release.current.level
+    /// How often each node has restarted within its process.
+    private(set) var restarts: [Int: Int] = [:]
+    private var sizes = VirtualSizes()
+    private var founders = Int.max
+    /// The nodes whose regions no packet of another region reaches.
+    private var isolated: Set<Int> = []
+    private var random = SeededGenerator(seed: 1)
     private var services: [Int: VirtualService] = [:]
     private var files: [String: String] = [:]
     private var logs: [Int: String] = [:]
 
-    /// Without `timers`, they and the placement of the leader are those of production.
+    /// Without `timers`, they are those of production.
     init(nodes count: Int, timers: String) throws {
         document = VirtualFiles.document(nodes: count)
-        replicas = try Cluster(hasDirectories: true, size: count, starting: []) {
-            [started] replica in
-            guard let node = started.nodes[replica.raft.node] else { return }
-            let isFounder = { (peer: NodeConfiguration.Peer) in
-                peer.node.number <= started.founders
-                    && (peer.node != node.node || !started.joining.contains(node.node))
-            }
-            replica.raft.membership = Membership(
-                node.peers.filter { isFounder($0) || $0.node == node.node }
-                    .map { Member($0, isVoter: isFounder($0)) }
-            )
-            (replica.release, replica.state.feedOrigin, replica.requestHold) = (
-                .current, 76 + replica.incarnation, node.timers.requestHold
-            )
-            replica.release.level = started.level
-            replica.identity?.isBootstrapManual = node.isBootstrapManual
-            replica.limits.feedPage = 4
-            replica.limits.flows = started.maxFlows
-            if started.usesDataFiles {
-                replica.state.checkpointAttempts = 10
-                replica.state.cacheBytes = 0
-            }
-            replica.state.retention = node.state.retention
-            // Its reports announce the release.
-            replica.placement = PlacementSettings()
-            replica.placement?.moves = timers.isEmpty
-            replica.state.webhooks = node.webhooks.map(\.stateName)
-            guard timers.isEmpty else { return }
-            replica.timing = TimingSettings()
-            replica.raft.electionTimeout = node.timers.electionTimeout
-            replica.raft.heartbeatInterval = node.timers.heartbeat
-            guard started.hasSlowHeartbeat else { return }
-            replica.timing?.fixedHeartbeat = .seconds(1)
-            replica.timing?.fixedElectionTimeout = .seconds(4)
-        }
+        replicas = try Cluster(size: count, starting: [])
         files[secretsFile] = VirtualFiles.secrets(document)
         for node in document.nodes {
             files[configuration(of: node.node)] = VirtualFiles.configuration(
@@ -82,36 +47,23 @@ final class VirtualCluster: TestCluster {
         }
     }
 
-    /// Nodes with higher numbers start as with `--join`.
-    var founders: Int {
-        get { started.founders }
-        set { started.founders = newValue }
-    }
-
-    /// Starts a founder as with `--join`.
-    func join(_ node: Int) throws {
-        started.joining = [NodeID(UInt32(node))]
-        defer { started.joining = [] }
-        try start(node)
+    /// Nodes with higher numbers start as with `--join`, and only their own files list them.
+    func limitFounders(to count: Int) throws {
+        founders = count
+        for later in document.nodes.dropFirst(count) {
+            for node in document.nodes where node.node != later.node {
+                try edit(configuration(of: node.node)) {
+                    $0.replacingFirst(VirtualFiles.peer(later), with: "")
+                }
+            }
+        }
     }
 
     /// Nodes that start from now on soon move decided attempts from memory to small data files.
-    func useDataFiles() { started.usesDataFiles = true }
-
-    /// Makes idle hours cheap, for tests in which a second does not matter; call it before the nodes start.
-    func relaxTimers() {
-        started.hasSlowHeartbeat = true
-        replicas.timerSlack = .milliseconds(200)
-    }
+    func useDataFiles() { sizes.usesDataFiles = true }
 
     /// The nodes that start from now on have room for so many flow definitions.
-    func limitFlows(to count: Int) { started.maxFlows = count }
-
-    /// The newest level of the nodes that start from now on.
-    var supportedLevel: FeatureLevel {
-        get { started.level }
-        set { started.level = newValue }
-    }
+    func limitFlows(to count: Int) { sizes.maxFlows = count }
 
     /// Founds the cluster at a level that is not served.
     func startBelowFloor(at level: FeatureLevel = .belowFloor) throws {
@@ -149,15 +101,51 @@ final class VirtualCluster: TestCluster {
     }
 
     /// A node whose file has wrong peer addresses is cut off.
-    func start(_ node: Int) throws {
+    func start(_ node: Int) throws { try start(node, joins: node > founders) }
+
+    /// `joins` stands for `--join`.
+    func start(_ node: Int, joins: Bool) throws {
         kill(node)
         let settings = try settings(of: node)
-        started.nodes[settings.node] = settings
         if settings.peers.contains(where: { $0.address.host != "127.0.0.1" }) {
-            replicas.cutOff(node - 1)
-            replicas.cannotConnect += numbers.map { (min($0, node) - 1, max($0, node) - 1) }
+            disconnect(node)
         }
-        try replicas.start(node - 1)
+        let process = VirtualProcess(node - 1, in: replicas, joins: joins)
+        try run(node, in: process, settings, secrets().matched(with: settings))
+    }
+
+    /// As `serve` does after a snapshot or a rebuild: with the settings in use, whatever the files say.
+    func restart(
+        _ node: Int,
+        in process: VirtualProcess,
+        _ settings: NodeConfiguration,
+        _ secrets: Secrets
+    ) {
+        kill(node)
+        restarts[node, default: 0] += 1
+        do { try run(node, in: process, settings, secrets) } catch { Issue.record(error) }
+    }
+
+    /// The process has ended by itself.
+    func exit(_ node: Int, _ ending: Ending) {
+        kill(node)
+        #expect(ending == .stopped, "node \(node) has failed: \(logs[node]?.suffix(1000) ?? "")")
+    }
+
+    private func run(
+        _ node: Int,
+        in host: VirtualProcess,
+        _ settings: NodeConfiguration,
+        _ secrets: Secrets
+    ) throws {
+        var configuration = replicaConfiguration(
+            settings,
+            secrets,
+            joins: host.joins,
+            place: replicas.members[node - 1].place
+        ) { random.next() }
+        configuration.release.level = supportedLevel
+        sizes.apply(to: &configuration)
         let log = Log(
             level: .info,
             format: .logfmt,
@@ -165,12 +153,39 @@ final class VirtualCluster: TestCluster {
             sink: { [unowned self] in logs[node, default: ""] += String(decoding: $0, as: UTF8.self)
             }
         )
-        nodes[node] = try VirtualNode(
-            settings,
-            #require(replicas.members[node - 1].process),
-            in: self,
-            log: log
-        )
+        try replicas.start(node - 1, configuration, report: NoticeLog(log) { "\($0)" }.write) {
+            let running = VirtualNode(settings, secrets, $0, host: host, in: self, log: log)
+            nodes[node] = running
+            return running
+        }
+    }
+
+    // MARK: Cuts
+
+    /// Nothing passes between a node's region and the others, not even a probe; clients still reach the node.
+    func isolate(_ node: Int) {
+        isolated.insert(node)
+        disconnect(node)
+    }
+
+    /// Ends `isolate`; the nodes dial each other again.
+    func endIsolation(of node: Int) {
+        isolated.remove(node)
+        for other in 1...replicas.members.count where other != node && !isolated.contains(other) {
+            replicas.cannotConnect.removeAll { $0 == (min(other, node) - 1, max(other, node) - 1) }
+            replicas.repairLink(node - 1, other - 1)
+        }
+    }
+
+    func passesProbes(between one: Int, _ other: Int) -> Bool {
+        isolated.isDisjoint(with: [one, other])
+    }
+
+    private func disconnect(_ node: Int) {
+        replicas.cutOff(node - 1)
+        replicas.cannotConnect += replicas.members.indices.map {
+            (min($0, node - 1), max($0, node - 1))
+        }
     }
 
     /// Stops all nodes, and starts them after so long.
@@ -194,7 +209,12 @@ final class VirtualCluster: TestCluster {
         try nodes[node]?.reload(settings(of: node), secrets())
     }
 
-    func probe(_ node: NodeID, at address: SocketAddress) -> Result<PeerIdentity, ProbeFailure> {
+    func probe(_ node: NodeID, at address: SocketAddress, from sender: Int)
+        -> Result<PeerIdentity, ProbeFailure>
+    {
+        guard passesProbes(between: sender, Int(node.number)) else {
+            return .failure(ProbeFailure(reason: "timed out"))
+        }
         guard (try? member(Int(node.number)).peer) == "\(address)",
             let greeting = replicas.look(Int(node.number) - 1, { $0.greeting }) ?? nil
         else { return .failure(ProbeFailure(reason: "connection refused")) }
@@ -202,7 +222,8 @@ final class VirtualCluster: TestCluster {
     }
 
     func kill(_ node: Int) {
-        if nodes.removeValue(forKey: node) != nil { replicas.crash(node - 1) }
+        if nodes[node] != nil { replicas.crash(node - 1) }
+        nodes[node] = nil
     }
     func isRunning(_ node: Int) -> Bool { nodes[node] != nil }
     func log(_ node: Int) throws -> String { logs[node] ?? "" }

@@ -37,14 +37,17 @@ enum VirtualFiles {
             """
     }
 
+    /// An item of `peers`.
+    static func peer(_ node: ClusterDocument.Node) -> String {
+        #"{ node: \#(node.node), region: "r\#(node.node)", peer: "\#(node.peer)", http: "\#(node.http)" },"#
+    }
+
     static func configuration(
         _ node: ClusterDocument.Node,
         _ cluster: ClusterDocument,
         timers: String
     ) -> String {
-        let peers = cluster.nodes.map {
-            #"{ node: \#($0.node), region: "r\#($0.node)", peer: "\#($0.peer)", http: "\#($0.http)" },"#
-        }
+        let peers = cluster.nodes.map(peer)
         let request =
             "Hello, this is a call to confirm a payment. You are paying {amount} to {payee}."
         return """

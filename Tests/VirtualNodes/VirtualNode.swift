@@ -2,18 +2,18 @@
 import API
 import Configuration
 import HTTP
+import Journal
 import NodeCore
 import Outbound
 import Providers
 import Raft
 import Replica
 import Requests
-import Server
 import Telemetry
 import Verification
 
 /// Connects the server's `Node` to virtual sockets, disks and clocks.
-final class VirtualNode {
+final class VirtualNode: ReplicaDriver {
     private final class Pool { var clients: [VirtualClient] = [] }
 
     let process: Cluster.Process
@@ -22,14 +22,15 @@ final class VirtualNode {
     private(set) var wokenReaders = 0
     /// Each loop iteration takes so long, as on a host that is short of processor time.
     var turnTime = Duration.zero
-    let startedAt: Instant
     private let node: Node
-    private var outcomes: OutcomeMetrics
+    private let host: VirtualProcess
+    private let links: VirtualLinks
+    private var probes: VirtualProbes
     private let pool = Pool()
     private unowned let cluster: VirtualCluster
     private let index: Int
     private var pausedUntil = Instant(nanoseconds: 0)
-    private var deadline = Instant.distantFuture
+    private var nextTurnAt = Instant.distantFuture
 
     var frontEnd: FrontEnd { node.frontEnd }
     var dialer: Dialer { node.dialer }
@@ -38,16 +39,20 @@ final class VirtualNode {
 
     init(
         _ configuration: NodeConfiguration,
+        _ secrets: Secrets,
         _ process: Cluster.Process,
+        host: VirtualProcess,
         in cluster: VirtualCluster,
         log: Log
-    ) throws {
+    ) {
         (self.process, self.cluster, index) = (process, cluster, Int(configuration.node.number) - 1)
         let now = cluster.replicas.now
-        startedAt = now
-        outcomes = OutcomeMetrics(flows: configuration.flows.map(\.name))
+        self.host = host
+        links = VirtualLinks(of: index, in: cluster.replicas)
+        host.links = links
+        probes = VirtualProbes(of: index, in: cluster)
         var random = SeededGenerator(seed: now.nanoseconds + UInt64(index))
-        let host = Host(
+        let system = Host(
             connections: sockets,
             log: log,
             random: { (0..<$0).map { _ in random.next() } },
@@ -56,9 +61,11 @@ final class VirtualNode {
         let clocks = Clocks(now: now, wall: cluster.replicas.wall(index), process.replica)
         node = Node(
             configuration,
-            try cluster.secrets().matched(with: configuration),
+            secrets,
             ConnectionBudget(configuration, descriptors: 65_536),
-            host: host,
+            host: system,
+            process: host,
+            continuing: host.totals,
             connect: { [unowned cluster, pool, index] in
                 let service = cluster.service(port: Int($0.origin.port ?? 0))
                 let client = VirtualClient($0, to: service, from: index + 1)
@@ -70,10 +77,7 @@ final class VirtualNode {
             at: clocks
         )
         node.start(&process.replica)
-        process.turn = { [unowned self] in turn() }
-        process.deadline = { [unowned self] in
-            pool.clients.reduce(deadline) { min($0, $1.nextEventAt) }
-        }
+        performActions()
     }
 
     func reload(_ newer: NodeConfiguration, _ fresh: Secrets) throws {
@@ -99,43 +103,70 @@ final class VirtualNode {
     var readiness: Response { frontEnd.health.readiness(process.replica) }
 
     /// Gives the node some input, after which it gets a turn.
-    func deliver(_ input: (Node, inout ReplicaNode) -> Void) {
+    func deliver<Result>(_ input: (Node, inout ReplicaNode) -> Result) -> Result {
         frontEnd.clocks = Clocks(
             now: cluster.replicas.now,
             wall: cluster.replicas.wall(index),
             process.replica
         )
-        input(node, &process.replica)
         process.needsTurn = true
+        return input(node, &process.replica)
     }
 
     func receive(_ request: Request, on context: UInt64) {
-        var forServer: Exchange?
-        deliver { forServer = $0.receive(request, on: context, &$1) }
-        guard let exchange = forServer else { return }
-        switch exchange.route.kind {
-        case .readyz: frontEnd.respond(exchange, readiness)
-        case .routez: frontEnd.respond(exchange, frontEnd.health.routability(process.replica))
-        case .metrics: frontEnd.respond(exchange, .plain(metrics))
-        case .cluster:
-            let body = ClusterBody(
-                seenBy: node,
-                process.replica,
-                ProcessFacts(),
-                for: exchange.flows
-            )
-            frontEnd.respond(exchange, .json(body.bytes))
-        default: frontEnd.respond(exchange, Response(status: 501))
+        deliver { $0.receive(request, on: context, &$1) }
+    }
+
+    /// For a route that needs no token, and answers at once.
+    func get(_ path: String) -> Response? {
+        let connection = VirtualConnection(to: self, cluster.replicas)
+        try? connection.send(Wire.request("GET", path, token: nil))
+        return connection.takeResponse()
+    }
+
+    func receive(_ input: ReplicaInput) {
+        switch input {
+        case .message(let message, let peer):
+            if links.isUp(peer) { receive(PeerEvent.message(message, from: peer)) }
+        case .connected(let peer):
+            if links.set(peer, isUp: true) { receive(PeerEvent.connected(peer)) }
+        case .disconnected(let peer, let isBroken):
+            guard links.set(peer, isUp: false) else { return }
+            receive(PeerEvent.disconnected(peer, isBroken: isBroken))
+        case .refused(let peer, let refusal):
+            receive(.refused(by: peer, refusal.description, refusal.kind))
+        case .disk(let completion): deliver { $0.diskIsDone(completion, &$1) }
+        case .state(let completion): deliver { $0.stateIsWritten(completion, &$1) }
+        case .intake(let completion): deliver { $0.intakeIsDone(completion, &$1) }
         }
     }
 
-    private func turn() {
+    func refusal(of identity: PeerIdentity?, from peer: NodeID, incarnation: UInt64)
+        -> IdentityRefusal?
+    {
+        let reply = receive(.handshake(peer, incarnation: incarnation, identity))
+        return if case .finishHandshake(let refusal, _) = reply { refusal } else { nil }
+    }
+
+    /// A virtual cluster never has two processes of one node.
+    @discardableResult
+    private func receive(_ event: PeerEvent) -> PeerReply? {
+        deliver { $0.receive(event, connectedIncarnation: { _ in nil }, &$1) }
+    }
+
+    var deadline: Instant {
+        pool.clients.reduce(min(nextTurnAt, probes.deadline)) { min($0, $1.nextEventAt) }
+    }
+
+    func turn() {
         deliver { _, _ in }
         process.needsTurn = false
         let now = cluster.replicas.now
         for client in pool.clients { client.takeEvents(at: now) }
-        if node.reporter.isDue(at: now) {
-            node.reporter.share(ProcessFacts(), of: node, &process.replica)
+        if probes.deadline <= now {
+            for (peer, health) in probes.takeResults() {
+                frontEnd.calls.probed(peer, health, at: now)
+            }
         }
         for step in node.beginTurn(&process.replica) {
             let isSweep = node.nextSweepAt <= now
@@ -147,64 +178,29 @@ final class VirtualNode {
             }
             performActions()
         }
-        deadline = node.deadline
+        nextTurnAt = node.deadline
         process.busyUntil = now.advanced(by: turnTime)
+        if let ending = node.ending { end(ending) }
     }
 
     private func performActions() {
         while let action = node.nextAction() {
             switch action {
             case .startIO: cluster.replicas.startIO(node.output, of: index)
-            case .probeHealth(let peer):
-                frontEnd.calls.probed(peer.node, health(of: peer.node), at: cluster.replicas.now)
+            case .sweep: links.sweep()
+            case .connect(let membership): links.follow(membership)
+            case .probeHealth(let peer): probes.start(peer.node)
             case .probeIdentity(let peer, let address):
-                node.identityProbed(cluster.probe(peer, at: address))
-            case .stop(.closePort): isListening = false
-            case .stop(.exit): cluster.kill(index + 1)
-            case .count(let observations, _): outcomes.collect(observations, from: process.replica)
-            case .flush, .sweep, .connect, .stop(.drain): break
+                receive(.probeEnded(cluster.probe(peer, at: address, from: index + 1)))
+            case .closePort: isListening = false
+            case .flush, .drain: break
             }
         }
     }
 
-    private func health(of peer: NodeID) -> PeerHealth {
-        guard let other = cluster.nodes[Int(peer.number)] else { return cluster.healthOfDeadNodes }
-        return !other.isPaused && other.readiness.status == 200 ? .ready : .notReady
-    }
-
-    /// The part of the server's `/metrics` that the alerts about callers, backends and services read.
-    var symptomMetrics: PrometheusText {
-        deliver { _, _ in }
-        var text = PrometheusText(continuing: [:])
-        text.gauge("verdict_ready", "", readiness.status == 200)
-        text.writeFindings(of: node, process.replica, ProcessFacts())
-        text.writeRequests(frontEnd.metrics.requests)
-        outcomes.write(to: &text)
-        text.writeWebhooks(webhooks.endpoints, process.replica, at: frontEnd.clocks)
-        text.writeDials(of: node, process.replica)
-        text.writeChecks(checkers)
-        return text
-    }
-
-    /// The values that these tests read, under the server's names.
-    private var metrics: String {
-        var lines = [
-            "verdict_intake_records \(cluster.replicas.intake(at: index))",
-            "verdict_feed_items \(process.replica.machine.feed.count)",
-            "verdict_waiting_requests \(frontEnd.waitingReaders.count)",
-            #"verdict_queue_depth{queue="held"} \#(process.replica.pendingRequests)"#,
-        ]
-        lines += frontEnd.metrics.dispositions.series(named: \.name).map {
-            #"verdict_callbacks_total{disposition="\#($0)"} \#($1)"#
-        }
-        // swift-format-ignore: ReplaceForEachWithForLoop
-        frontEnd.metrics.requests.forEach { route, status, count in
-            if status == "503" {
-                lines.append(
-                    #"verdict_http_requests_total{route="\#(route)",status="503"} \#(count)"#
-                )
-            }
-        }
-        return "\n" + lines.joined(separator: "\n") + "\n"
+    private func end(_ ending: Ending) {
+        guard ending == .startsAnew else { return cluster.exit(index + 1, ending) }
+        host.totals = node.finalTotals(process.replica)
+        cluster.restart(index + 1, in: host, node.configuration, node.secrets)
     }
 }

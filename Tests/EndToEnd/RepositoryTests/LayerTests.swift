@@ -97,6 +97,15 @@ struct LayerTests {
         #expect(count > modules.count, "Too few imports were found.")
     }
 
+    @Test("tests in virtual time get no decision from the server", arguments: ["Node", "VirtualNodes"])
+    func virtualNodes(folder: String) throws {
+        let files = try Repository.files(under: "Tests/\(folder)")
+        #expect(!files.isEmpty)
+        for file in files where file.lines.contains(where: { RoomTests.module($0) == "Server" }) {
+            Issue.record("\(file.path) imports Server; move what it needs into the layer Node.")
+        }
+    }
+
     @Test(
         "a forbidden import is caught",
         arguments: [

@@ -35,10 +35,8 @@ extension VirtualCluster {
     fileprivate func add(_ node: Int) throws {
         let response = try post("cluster/members", addition(of: node))
         try #require(response.status == 200, "\(response.text)")
-        // The followers admit the node only once they have learned of it.
-        replicas.run(for: .milliseconds(100))
-        for other in 1..<node { replicas.connect(node - 1, other - 1) }
-        replicas.run(for: .seconds(1))
+        // The followers admit the node only once they have learned of it, so it may have to dial again.
+        replicas.run(for: .seconds(2))
     }
 
     fileprivate func members() throws -> String { try get("/v1/cluster/members", at: 1).text }
@@ -53,23 +51,13 @@ struct AdministrationTests {
         _ scenario: (VirtualCluster) throws -> Void
     ) throws {
         try withCluster(nodes: nodes, starts: false) { cluster in
-            cluster.founders = 3
+            try cluster.limitFounders(to: 3)
             try prepare(cluster)
             for node in 1...3 { try cluster.start(node) }
             try cluster.awaitReady([1, 2, 3])
             try cluster.replicas.elect(0)
             for node in cluster.numbers.dropFirst(3) { try cluster.start(node) }
             try scenario(cluster)
-        }
-    }
-
-    @Test("a route about the process is not served in virtual time")
-    func serversRoutes() throws {
-        try withLeader { cluster in
-            for path in ["/v1/carriers", "/console/"] {
-                let response = try cluster.get(path, at: 1)
-                #expect(response.status == 501)
-            }
         }
     }
 
@@ -178,7 +166,6 @@ struct AdministrationTests {
                 try cluster.members().contains(#""removed":[3]"#)
             }
             // It learns of that from a refused connection.
-            cluster.replicas.connect(0, 2)
             try eventually("node 3 exits", on: cluster.clock) { !cluster.isRunning(3) }
         }
     }

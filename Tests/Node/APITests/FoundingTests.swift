@@ -236,7 +236,7 @@ struct FoundingTests {
             try cluster.replicas.elect(0)
             for node in [2, 3] {
                 cluster.replaceDisk(of: node)
-                if joins { try cluster.join(node) } else { try cluster.start(node) }
+                try cluster.start(node, joins: joins)
                 try cluster.readmit(node, at: 1)
             }
             cluster.kill(1)

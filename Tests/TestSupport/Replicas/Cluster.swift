@@ -16,10 +16,8 @@ final class Cluster {
         var batch: DiskBatch?
         var intake: DiskBatch?
         var needsTurn = true
-        /// Takes the place of the bare replica's turn.
-        var turn: (() -> Void)?
-        /// When `turn` is due, apart from the replica's own deadline.
-        var deadline: () -> Instant = { .distantFuture }
+        var batchStartedAt = Instant(nanoseconds: 0)
+        unowned var driver: (any ReplicaDriver)?
         /// It gets no turn before then.
         var busyUntil = Instant(nanoseconds: 0)
         init(_ replica: consuming ReplicaNode) { self.replica = replica }
@@ -40,6 +38,8 @@ final class Cluster {
         var heldReads: [DiskRead] = []
         /// Added to each sync of its log thread.
         var syncTime = Duration.zero
+        /// Added to each read.
+        var readTime = Duration.zero
         /// Tells its directory from a copy of it.
         var place: UInt64
         /// How far this node's wall clock is ahead, in milliseconds.
@@ -142,14 +142,41 @@ final class Cluster {
         }
         configure(&configuration)
         var reports: [IndexNotice] = []
-        let replica = try ReplicaNode(
-            recovering: &members[node].disk,
-            configuration: configuration,
-            at: now,
-            report: { reports.append($0) }
-        )
+        members[node].process = try recover(node, configuration) { reports.append($0) }
         startupReports = reports
-        members[node].process = Process(replica)
+        connectToAll(node)
+    }
+
+    /// Starts a whole node; the caller must keep its driver until the process has crashed.
+    func start(
+        _ node: Int,
+        _ configuration: ReplicaConfiguration,
+        report: (IndexNotice) -> Void,
+        makeDriver: (Process) throws -> any ReplicaDriver
+    ) throws {
+        members[node].run += 1
+        let process = try recover(node, configuration, report: report)
+        process.driver = try makeDriver(process)
+        members[node].process = process
+        connectToAll(node)
+    }
+
+    private func recover(
+        _ node: Int,
+        _ configuration: ReplicaConfiguration,
+        report: (IndexNotice) -> Void
+    ) throws -> Process {
+        Process(
+            try ReplicaNode(
+                recovering: &members[node].disk,
+                configuration: configuration,
+                at: now,
+                report: report
+            )
+        )
+    }
+
+    private func connectToAll(_ node: Int) {
         for other in members.indices where other != node && members[other].process != nil {
             connect(node, other)
         }
@@ -160,7 +187,8 @@ final class Cluster {
         members[node].process = nil
         for other in members.indices where other != node {
             loseLink(node, other)
-            with(other) { $0.peerDisconnected(self.members[node].id, broken: true, at: self.now) }
+            guard canConnect(node, other) else { continue }
+            deliver(.disconnected(members[node].id, isBroken: true), to: other)
         }
     }
 
@@ -176,44 +204,48 @@ final class Cluster {
         epoch[b][a] += 1
     }
 
+    func canConnect(_ a: Int, _ b: Int) -> Bool {
+        !cannotConnect.contains { $0 == (min(a, b), max(a, b)) }
+    }
+
     func connect(_ a: Int, _ b: Int) {
-        if cannotConnect.contains(where: { $0 == (min(a, b), max(a, b)) }) { return }
+        guard canConnect(a, b) else { return }
         let isWelcome = greet(a, at: b)
         guard greet(b, at: a), isWelcome else { return }
-        with(a) { $0.peerConnected(self.members[b].id, at: self.now) }
-        with(b) { $0.peerConnected(self.members[a].id, at: self.now) }
+        deliver(.connected(members[b].id), to: a)
+        deliver(.connected(members[a].id), to: b)
     }
 
     /// - Returns: whether a node is let in.
     private func greet(_ node: Int, at judge: Int) -> Bool {
-        guard let greeting = look(node, { $0.greeting }) else { return true }
-        let refusal = with(judge) {
-            $0.refusal(
-                of: greeting,
-                from: self.members[node].id,
-                run: self.members[node].run,
-                isRunning: false,
-                at: self.now
-            )
+        guard let process = members[node].process, let judging = members[judge].process else {
+            return true
         }
-        guard let refusal = refusal ?? nil else { return true }
+        let (peer, greeting) = (members[node].id, process.replica.greeting)
+        let run = process.replica.configuration.incarnation
+        judging.needsTurn = true
+        let refusal =
+            if let driver = judging.driver {
+                driver.refusal(of: greeting, from: peer, incarnation: run)
+            } else {
+                judging.replica.refusal(of: greeting, from: peer, run: run, isRunning: false, at: now)
+            }
+        guard let refusal else { return true }
         refusals.append((judge, node, refusal))
-        with(node) {
-            $0.refused(
-                by: self.members[judge].id,
-                refusal.description,
-                kind: refusal.kind,
-                at: self.now
-            )
-        }
+        deliver(.refused(by: members[judge].id, refusal), to: node)
         return false
     }
 
-    /// The connection ends and a new one is made; what was under way is lost.
-    func resetLink(_ a: Int, _ b: Int) {
+    /// The connection ends; what was under way is lost.
+    func closeLink(_ a: Int, _ b: Int) {
         loseLink(a, b)
-        with(a) { $0.peerDisconnected(self.members[b].id, broken: false, at: self.now) }
-        with(b) { $0.peerDisconnected(self.members[a].id, broken: false, at: self.now) }
+        deliver(.disconnected(members[b].id, isBroken: false), to: a)
+        deliver(.disconnected(members[a].id, isBroken: false), to: b)
+    }
+
+    /// The connection ends and a new one is made.
+    func resetLink(_ a: Int, _ b: Int) {
+        closeLink(a, b)
         connect(a, b)
     }
 
@@ -267,6 +299,16 @@ final class Cluster {
         guard let process = members[node].process else { return nil }
         process.needsTurn = true
         return body(&process.replica)
+    }
+
+    private func deliver(_ input: ReplicaInput, to node: Int) {
+        guard let process = members[node].process else { return }
+        process.needsTurn = true
+        if let driver = process.driver {
+            driver.receive(input)
+        } else {
+            process.replica.receive(input, at: now)
+        }
     }
 
     /// Looks at a replica.
@@ -331,7 +373,7 @@ final class Cluster {
 
     private func deadline(of process: Process, wall: WallTime) -> Instant {
         let ofReplica = process.replica.nextDeadline(at: now, wall: wall)
-        return min(ofReplica.advanced(by: timerSlack), process.deadline())
+        return min(ofReplica.advanced(by: timerSlack), process.driver?.deadline ?? .distantFuture)
     }
 
     private func turnAll() {
@@ -339,8 +381,8 @@ final class Cluster {
             guard let process = members[node].process, process.busyUntil <= now else { continue }
             let wall = wall(node)
             guard process.needsTurn || deadline(of: process, wall: wall) <= now else { continue }
-            if let turn = process.turn {
-                turn()
+            if let driver = process.driver {
+                driver.turn()
                 continue
             }
             process.needsTurn = process.replica.turn(at: now, wall: wall)
@@ -375,6 +417,7 @@ final class Cluster {
         if let batch = output.batch {
             #expect(process.batch == nil, "two batches at a time")
             process.batch = batch
+            process.batchStartedAt = now
             if !members[node].holdsDisk {
                 let done = Event.batchDone(node, run: members[node].run, batch.number)
                 let syncs = batch.operations.count {
@@ -389,14 +432,7 @@ final class Cluster {
             let done = Event.intakeDone(node, run: members[node].run)
             if !members[node].holdsIntake { schedule(done, after: Cluster.diskTime) }
         }
-        for peer in output.disconnects {
-            let other = Int(peer.number) - 1
-            loseLink(node, other)
-            with(other) {
-                $0.peerDisconnected(self.members[node].id, broken: false, at: self.now)
-            }
-            with(node) { $0.peerDisconnected(peer, broken: false, at: self.now) }
-        }
+        for peer in output.disconnects { closeLink(Int(peer.number) - 1, node) }
         if let batch = output.background {
             schedule(
                 .backgroundDone(node, run: members[node].run, batch),
@@ -410,7 +446,7 @@ final class Cluster {
             }
             schedule(
                 .readDone(node, run: members[node].run, read),
-                after: Cluster.diskTime
+                after: Cluster.diskTime + members[node].readTime
             )
         }
         for read in output.diskReads {
@@ -420,7 +456,7 @@ final class Cluster {
                 continue
             }
             let done = Event.readDone(node, run: members[node].run, read)
-            schedule(done, after: Cluster.diskTime)
+            schedule(done, after: Cluster.diskTime + members[node].readTime)
         }
     }
 
@@ -447,7 +483,7 @@ final class Cluster {
                     Issue.record("a message was sent, none arrives")
                     return
                 }
-                with(to) { $0.received(message, from: self.members[from].id, at: self.now) }
+                deliver(.message(message, from: members[from].id), to: to)
             } catch {
                 Issue.record(error)
             }
@@ -457,46 +493,20 @@ final class Cluster {
                 batch.number == number
             else { return }
             process.batch = nil
-            for (position, operation) in batch.operations.enumerated() {
-                do throws(DiskError) {
-                    try members[node].disk.perform(operation)
-                } catch {
-                    guard batch.isUntouched(by: error, at: position) else {
-                        Issue.record(error)
-                        return
-                    }
-                    with(node) { $0.batchFoundNoRoom(number, error, at: self.now) }
-                    return
-                }
-            }
-            with(node) { $0.batchCompleted(number, at: self.now) }
+            let time = now.nanoseconds(since: process.batchStartedAt)
+            let done = members[node].disk.perform(batch, endsAtFailure: true, taking: time)
+            deliver(.disk(done), to: node)
         case .backgroundDone(let node, let run, let batch):
             guard members[node].run == run, members[node].process != nil else { return }
-            var result: Result<Void, DiskError> = .success(())
-            do throws(DiskError) {
-                for operation in batch.operations { try members[node].disk.perform(operation) }
-            } catch {
-                result = .failure(error)
-            }
-            with(node) { $0.backgroundCompleted(batch.number, result, at: self.now) }
+            let done = members[node].disk.perform(batch, endsAtFailure: false, taking: 0)
+            deliver(.state(done), to: node)
         case .intakeDone(let node, let run):
             guard members[node].run == run, !members[node].holdsIntake,
                 let process = members[node].process, let batch = process.intake
             else { return }
             process.intake = nil
-            for (position, operation) in batch.operations.enumerated() {
-                do throws(DiskError) {
-                    try members[node].disk.perform(operation)
-                } catch {
-                    guard batch.isUntouched(by: error, at: position) else {
-                        Issue.record(error)
-                        return
-                    }
-                    with(node) { $0.intakeFoundNoRoom(batch.number, error, at: self.now) }
-                    return
-                }
-            }
-            with(node) { $0.intakeWritten(batch.number, at: self.now) }
+            let done = members[node].disk.perform(batch, endsAtFailure: true, taking: 0)
+            deliver(.intake(done), to: node)
         case .readDone(let node, let run, let read):
             guard members[node].run == run else { return }
             let result: Result<[UInt8], DiskError>
@@ -507,7 +517,7 @@ final class Cluster {
             } catch {
                 result = .failure(error)
             }
-            with(node) { $0.readCompleted(read.number, result, at: self.now) }
+            deliver(.disk(.read(number: read.number, result: result)), to: node)
         }
     }
 

@@ -44,6 +44,27 @@ struct MemoryDisk: Disk {
         guard let bytes = files[file] else { throw DiskError(operation: "open \(file)", code: 2) }
         return bytes
     }
+    /// Does what a disk thread does; one that `endsAtFailure` tells a lack of room from other failures.
+    mutating func perform(_ batch: DiskBatch, endsAtFailure: Bool, taking nanoseconds: UInt64)
+        -> DiskCompletion
+    {
+        var result: Result<Void, DiskError> = .success(())
+        for (position, operation) in batch.operations.enumerated() {
+            do { try perform(operation) } catch {
+                if endsAtFailure, batch.isUntouched(by: error, at: position) {
+                    return .noRoom(number: batch.number, error)
+                }
+                result = .failure(error)
+                break
+            }
+        }
+        return .batch(
+            number: batch.number,
+            result: result,
+            syncNanoseconds: nanoseconds,
+            totalNanoseconds: nanoseconds
+        )
+    }
     mutating func perform(_ operation: DiskOperation) throws(DiskError) {
         performed += 1
         if let failsFrom, performed > failsFrom {

@@ -35,8 +35,9 @@ final class PageScene {
     private var callers: [Caller] = []
 
     init() throws {
-        cluster = try VirtualCluster(nodes: 3, timers: "")
-        cluster.relaxTimers()
+        // Slow timers make idle hours cheap, and a second does not matter to a page.
+        cluster = try VirtualCluster(nodes: 3, timers: "heartbeat_ms: 1000, election_timeout_ms: 4000")
+        cluster.replicas.timerSlack = .milliseconds(200)
         agenda = Agenda(cluster)
         try cluster.configure([cluster.carrier(nil)], "max_calls_per_hour: 100000,", rate: 1)
         try cluster.configureWebhook("flows: ['main', 'busy', 'quiet']")

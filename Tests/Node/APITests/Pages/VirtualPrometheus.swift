@@ -2,8 +2,7 @@
 @testable import VirtualNodes
 import Client
 import FoundationEssentials
-import Raft
-import Server
+import HTTP
 import Testing
 
 /// Scrapes a virtual cluster as the shipped `prometheus.yml` does, and has `promtool` apply the shipped rules.
@@ -19,6 +18,7 @@ final class VirtualPrometheus {
     /// Both are relative to the repository's root, where the tests run.
     private static let rules = "cluster/examples/prometheus/alerts.yml"
     private static let promtool = "Tests/promtool"
+    private static let startTime = "process_start_time_seconds"
     /// The first processes stand for nodes that have run for a long time.
     private static let firstUptimeSeconds = 86_400.0
 
@@ -41,13 +41,13 @@ final class VirtualPrometheus {
     }
 
     private func samples(of number: Int) -> [String: String]? {
-        guard let node = cluster.nodes[number], node.isListening else { return nil }
-        var samples = Dictionary(
-            uniqueKeysWithValues: nonzeroSamples(in: node.symptomMetrics.bytes)
-        )
-        let startedAt = Double(node.startedAt.nanoseconds) / 1e9 - start
-        samples["process_start_time_seconds"] =
-            "\(startedAt < 0 ? -Self.firstUptimeSeconds : startedAt)"
+        guard let node = cluster.nodes[number], node.isListening, let page = node.get("/metrics")
+        else { return nil }
+        var samples = Dictionary(uniqueKeysWithValues: nonzeroSamples(in: page.body))
+        // The clock of promtool begins at 0, with the first scrape.
+        let startedAt =
+            (samples[Self.startTime].flatMap(Double.init) ?? 0) - Double(Cluster.startOfTime / 1000) - start
+        samples[Self.startTime] = "\(startedAt < 0 ? -Self.firstUptimeSeconds : startedAt)"
         samples["up"] = "1"
         for series in samples.keys where series.hasPrefix("verdict_findings") {
             guard series.hasSuffix(#"severity="critical"}"#) else { continue }
