@@ -65,7 +65,8 @@ extension DiskError {
     fileprivate var remedy: String {
         let step =
             switch code {
-            case Self.processFileLimit: "raise the process's limit of file descriptors (ulimit -n, or LimitNOFILE)"
+            case Self.processFileLimit:
+                "raise the process's limit of file descriptors (ulimit -n, or LimitNOFILE)"
             case Self.systemFileLimit: "raise the system's limit of file descriptors (fs.file-max)"
             default: "check the disk"
             }

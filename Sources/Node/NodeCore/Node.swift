@@ -142,7 +142,11 @@ package final class Node {
         frontEnd.reload(applied, fresh)
         replica.useEvidenceKeys(fresh.evidence.keys(for: applied))
         metrics.outcomes.add(flows: applied.flows.map(\.name))
-        host.log.info("node", "configuration reloaded", ["hash": .count(reporter.settings.hash.own)])
+        host.log.info(
+            "node",
+            "configuration reloaded",
+            ["hash": .count(reporter.settings.hash.own)]
+        )
         host.log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
     }
 

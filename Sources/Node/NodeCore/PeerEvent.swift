@@ -19,7 +19,9 @@ package enum PeerEvent {
     indirect case probeEnded(Result<PeerIdentity, ProbeFailure>)
 }
 
-/// What the transport must do about an event, before it takes the next one. Each has this node's identity.
+/// What the transport must do about an event, before it takes the next one.
+///
+/// Each has this node's identity.
 package indirect enum PeerReply {
     case greet(NodeID, identity: PeerIdentity?)
     /// Accept the peer, unless there is a refusal.

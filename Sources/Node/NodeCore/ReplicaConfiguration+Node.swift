@@ -1,3 +1,4 @@
+import API
 package import Configuration
 import Journal
 import Raft

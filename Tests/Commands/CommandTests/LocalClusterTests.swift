@@ -126,7 +126,10 @@ struct LocalClusterTests {
             (#"{"nodes": [], "tokens": {"ingest": 1}}"#, "tokens.ingest is not a string"),
             (#"{"nodes": 1}"#, "nodes is not a list"),
             (#"{"nodes": [], "tokens": null}"#, "tokens is not an object"),
-            (#"{nodes: [], tokens: {}, providers: {vonage: {secret: "s"}}}"#, "providers.vonage.api_key is missing"),
+            (
+                #"{nodes: [], tokens: {}, providers: {vonage: {secret: "s"}}}"#,
+                "providers.vonage.api_key is missing"
+            ),
             (#"{nodes: [{node: 1.5}]}"#, "nodes[0].node is not a number"),
             ("{} {}", "there is more after the end of the document"),
         ]

@@ -97,7 +97,10 @@ struct LayerTests {
         #expect(count > modules.count, "Too few imports were found.")
     }
 
-    @Test("tests in virtual time get no decision from the server", arguments: ["Node", "VirtualNodes"])
+    @Test(
+        "tests in virtual time get no decision from the server",
+        arguments: ["Node", "VirtualNodes"]
+    )
     func virtualNodes(folder: String) throws {
         let files = try Repository.files(under: "Tests/\(folder)")
         #expect(!files.isEmpty)

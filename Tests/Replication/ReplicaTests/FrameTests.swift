@@ -175,7 +175,9 @@ struct FrameTests {
         let known = PeerFrame.message(.readIndex(round: 7))
         let type = Frame.Kind.message.rawValue
         let unknown = FrameTests.frame(type: type, body: [200, 1, 2, 3])
-        let (frames, error) = FrameTests.decode(unknown + known.encoded + unknown + unknown + known.encoded)
+        let (frames, error) = FrameTests.decode(
+            unknown + known.encoded + unknown + unknown + known.encoded
+        )
         #expect(frames == [known, known] && error == nil)
         #expect(FrameTests.decode(unknown.dropLast() + [4]).error == .badChecksum)
         #expect(FrameTests.decode(FrameTests.frame(type: type, body: [])).error != nil)

@@ -108,7 +108,11 @@ struct MetricsPage {
             "Requests without a valid token or signature.",
             node.frontEnd.metrics.unauthenticated
         )
-        text.gauge("verdict_http_connections", "Open HTTP connections.", node.host.connections.connectionCount)
+        text.gauge(
+            "verdict_http_connections",
+            "Open HTTP connections.",
+            node.host.connections.connectionCount
+        )
         text.counter(
             "verdict_http_connections_accepted_total",
             "HTTP connections accepted.",

@@ -288,7 +288,11 @@ final class NodeLoop {
 
     private func takePeerEvents() {
         while let event = peers.nextEvent() {
-            let reply = node.receive(event, connectedIncarnation: { peers.incarnation(of: $0) }, &replica)
+            let reply = node.receive(
+                event,
+                connectedIncarnation: { peers.incarnation(of: $0) },
+                &replica
+            )
             if let reply { peers.perform(reply) }
         }
     }

@@ -36,7 +36,10 @@ final class PageScene {
 
     init() throws {
         // Slow timers make idle hours cheap, and a second does not matter to a page.
-        cluster = try VirtualCluster(nodes: 3, timers: "heartbeat_ms: 1000, election_timeout_ms: 4000")
+        cluster = try VirtualCluster(
+            nodes: 3,
+            timers: "heartbeat_ms: 1000, election_timeout_ms: 4000"
+        )
         cluster.replicas.timerSlack = .milliseconds(200)
         agenda = Agenda(cluster)
         try cluster.configure([cluster.carrier(nil)], "max_calls_per_hour: 100000,", rate: 1)
@@ -207,7 +210,7 @@ final class PageScene {
     ) {
         try cluster.startAll()
         try agenda.run(for: 20)
-        let prometheus = VirtualPrometheus(cluster, agenda)
+        let prometheus = try VirtualPrometheus(cluster, agenda)
         // Prometheus must have seen the counters before they move.
         let lead = 2 * VirtualPrometheus.intervalSeconds - min(0, steps.map(\.at).min() ?? 0)
         let zero = agenda.now + lead

@@ -25,11 +25,19 @@ final class VirtualPrometheus {
     private(set) var criticalFindings: Set<String> = []
     private let cluster: VirtualCluster
     private let start: Double
+    /// Those that a critical alert may read; promtool is slow with all.
+    private let metricNames: Set<Substring>
     /// By node and scrape: the samples that are not 0, or `nil` if the node was down.
     private var scrapes: [Int: [[String: String]?]] = [:]
 
-    init(_ cluster: VirtualCluster, _ agenda: Agenda) {
+    init(_ cluster: VirtualCluster, _ agenda: Agenda) throws {
         self.cluster = cluster
+        let rules = try String(contentsOfFile: Self.rules, encoding: .utf8)
+            .split(separator: "- alert:").flatMap { $0.split(separator: "- record:") }
+        metricNames = Set(
+            rules.filter { !$0.contains("severity: warning") }
+                .flatMap { $0.split { !$0.isLetter && !$0.isNumber && $0 != "_" } }
+        )
         start = agenda.now
         agenda.after(0) { [unowned self] in scrape(0, agenda) }
     }
@@ -43,10 +51,15 @@ final class VirtualPrometheus {
     private func samples(of number: Int) -> [String: String]? {
         guard let node = cluster.nodes[number], node.isListening, let page = node.get("/metrics")
         else { return nil }
-        var samples = Dictionary(uniqueKeysWithValues: nonzeroSamples(in: page.body))
+        var samples = Dictionary(
+            uniqueKeysWithValues: nonzeroSamples(in: page.body).filter {
+                metricNames.contains($0.series.prefix { $0 != "{" })
+            }
+        )
         // The clock of promtool begins at 0, with the first scrape.
         let startedAt =
-            (samples[Self.startTime].flatMap(Double.init) ?? 0) - Double(Cluster.startOfTime / 1000) - start
+            (samples[Self.startTime].flatMap(Double.init) ?? 0) - Double(Cluster.startOfTime / 1000)
+            - start
         samples[Self.startTime] = "\(startedAt < 0 ? -Self.firstUptimeSeconds : startedAt)"
         samples["up"] = "1"
         for series in samples.keys where series.hasPrefix("verdict_findings") {
@@ -77,7 +90,6 @@ final class VirtualPrometheus {
 
     private func evaluate() throws -> String {
         let root = FileManager.default.currentDirectoryPath
-        let rules = try String(contentsOfFile: Self.rules, encoding: .utf8)
         let queries = (0..<scrapes[1, default: []].count).map {
             let seconds = Int(Double($0) * Self.intervalSeconds)
             return
@@ -89,7 +101,7 @@ final class VirtualPrometheus {
             evaluation_interval: \(interval)
             tests:
               - interval: \(interval)
-                input_series: [\(cluster.numbers.flatMap { series(of: $0, usedBy: rules) }.joined(separator: ", "))]
+                input_series: [\(cluster.numbers.flatMap(series).joined(separator: ", "))]
                 promql_expr_test: [\(queries.joined(separator: ", "))]
             """
         let file = FileManager.default.temporaryDirectory.appending(path: "pages-\(UUID()).yml")
@@ -111,12 +123,11 @@ final class VirtualPrometheus {
     }
 
     /// A series that is always 0 is left out, because no critical alert tells it from a missing one.
-    private func series(of node: Int, usedBy rules: String) -> [String] {
+    private func series(of node: Int) -> [String] {
         let all = scrapes[node, default: []]
         let names = all.reduce(into: Set<String>()) { $0.formUnion(($1 ?? [:]).keys) }
-        return names.sorted().compactMap { series in
+        return names.sorted().map { series in
             let name = series.prefix { $0 != "{" }
-            guard rules.contains(name) else { return nil }
             let labels = series.dropFirst(name.count + 1).dropLast()
             let values = all.map { $0.map { $0[series] ?? "0" } ?? (name == "up" ? "0" : "stale") }
             return
