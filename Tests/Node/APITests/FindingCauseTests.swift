@@ -34,9 +34,8 @@ extension VirtualCluster {
                 body: #"{"node":3}"#
             ).status == 200
         }
-        // The followers admit the node only once they have learned of it.
-        replicas.run(for: .milliseconds(200))
-        for peer in [0, 1] { replicas.connect(2, peer) }
+        // The followers admit the node only once they have learned of it, so it may have to dial again.
+        replicas.run(for: .seconds(2))
     }
 }
 
@@ -53,6 +52,26 @@ struct FindingCauseTests {
                 .compactMap { RFC3339.parse($0.since ?? "") }
             try #require(starts.count == 2)
             #expect(starts[0] > starts[1] + 50_000)
+        }
+    }
+
+    @Test("a node that is connected again shows nothing that a peer has said before the cut")
+    func statusFromBeforeCut() throws {
+        try withCluster { cluster in
+            let replicas = cluster.replicas
+            replicas.members[2].disk.isFull = true
+            var number = 0
+            try eventually("node 3 needs another segment", on: cluster.clock) {
+                try cluster.addOutcomes(number..<number + 50)
+                number += 50
+                return try cluster.finding(.diskFull) != nil
+            }
+            replicas.cutOff(0)
+            replicas.members[2].disk.isFull = false
+            replicas.run(for: .seconds(20))
+            for peer in [1, 2] { replicas.repairLink(0, peer) }
+            let codes = try cluster.findings(in: cluster.get("/v1/cluster", at: 1)).map(\.code)
+            #expect(!codes.contains(FindingCode.diskFull.rawValue))
         }
     }
 

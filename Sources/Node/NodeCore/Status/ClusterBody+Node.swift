@@ -115,22 +115,24 @@ extension ClusterBody {
             }
             let state = replica.peerStates.first { $0.node == peer.node }
             let isReachable = state.map { replica.isReachable($0, at: now) } ?? false
+            // A peer begins each link with its status and its release. Until then, what is known may be of any age.
+            let current = isReachable && state?.release != nil ? state : nil
             var node = ClusterBody.Node(
                 node: peer.node.number,
                 region: peer.region,
-                role: isReachable ? state?.status?.role.rawValue ?? "unknown" : "unknown",
-                disk: isReachable ? state?.status?.disk : nil,
+                role: current?.status?.role.rawValue ?? "unknown",
+                disk: current?.status?.disk,
                 commitIndex: state?.status?.commitIndex.number,
                 appliedIndex: state?.status?.appliedIndex.number,
                 isReachable: isReachable,
                 roundTripMilliseconds: state?.roundTrip.map { Double($0 / 1000) / 1000 },
                 http: "\(configuration.scheme)://\(peer.http)"
             )
-            if isReachable, let condition = state?.status?.condition {
+            if let condition = current?.status?.condition {
                 node.condition = condition.name
             }
             if let details = state?.details { node.add(details) }
-            if isReachable, let vitals = state?.vitals { node.add(vitals) }
+            if let vitals = current?.vitals { node.add(vitals) }
             node.directory = record?.directory.description
             node.starts = record?.starts
             node.refused = state?.refusal?.description
