@@ -46,7 +46,7 @@ package final class Node {
     package let dialer: Dialer
     package let checkers: Checkers
     package let webhooks: WebhookSender
-    package let reporter: NodeReporter
+    let reporter: NodeReporter
     package private(set) var configuration: NodeConfiguration
     package private(set) var secrets: Secrets
     /// What the replica has asked for; valid during `Action.startIO`.
@@ -182,7 +182,6 @@ package final class Node {
 
     func identityProbed(_ result: Result<PeerIdentity, ProbeFailure>) {
         administration.probeEnded(result)
-        needsTurn = true
     }
 
     // MARK: One loop iteration
@@ -403,7 +402,7 @@ package final class Node {
     }
 
     /// The node of a membership change in progress.
-    package func changingNode(_ replica: borrowing ReplicaNode) -> NodeID? {
+    func changingNode(_ replica: borrowing ReplicaNode) -> NodeID? {
         administration.changingNode(replica)
     }
 

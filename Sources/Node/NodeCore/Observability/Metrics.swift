@@ -11,7 +11,7 @@ package struct Metrics {
     /// One `fdatasync` of the journal.
     package var syncTime = Histogram()
     /// One batch's syncs of the intake.
-    package var intakeSyncTime = Histogram()
+    var intakeSyncTime = Histogram()
     /// Applying one batch of committed entries.
     package var applyTime = Histogram()
     /// One turn of the node's loop: from the end of its wait for events to the beginning of the next.
@@ -25,20 +25,20 @@ package struct Metrics {
 
     var outcomes = OutcomeMetrics()
 
-    package var electionsStarted: UInt64 = 0
-    package var electionsWon: UInt64 = 0
-    package var leaderChanges: UInt64 = 0
+    var electionsStarted: UInt64 = 0
+    var electionsWon: UInt64 = 0
+    var leaderChanges: UInt64 = 0
     /// The last leader that was known, to count changes.
     private var lastLeader: NodeID?
 
-    package var stateBytesWritten: UInt64 = 0
-    package var journalBytesWritten: UInt64 = 0
-    package var journalSyncs: UInt64 = 0
-    package var logDamages: UInt64 = 0
-    package var intakeDamages: UInt64 = 0
+    var stateBytesWritten: UInt64 = 0
+    var journalBytesWritten: UInt64 = 0
+    var journalSyncs: UInt64 = 0
+    var logDamages: UInt64 = 0
+    var intakeDamages: UInt64 = 0
 
     /// Times that no majority of the nodes had the same digest.
-    package var digestDisputes: UInt64 = 0
+    var digestDisputes: UInt64 = 0
 
     /// What earlier loops of this process counted; the page adds it.
     var earlierTotals: MetricTotals = [:]

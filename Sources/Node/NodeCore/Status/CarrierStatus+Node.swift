@@ -1,9 +1,9 @@
-package import API
+import API
 import Outbound
-package import Replica
+import Replica
 
 extension CarrierStatus {
-    package static func all(of node: Node, _ replica: borrowing ReplicaNode) -> [CarrierStatus] {
+    static func all(of node: Node, _ replica: borrowing ReplicaNode) -> [CarrierStatus] {
         let breakers = replica.isCurrentLeader ? node.dialer.failingCarriers : nil
         let clocks = node.frontEnd.clocks
         let isCaughtUp = replica.lag(at: clocks.now) == .caughtUp

@@ -2,12 +2,12 @@ import API
 import Configuration
 import Journal
 import Raft
-package import Replica
-package import Verification
+import Replica
+import Verification
 
 extension ClusterBody {
     /// The cluster as a node sees it, for a reader of these flows.
-    package init(
+    init(
         seenBy observer: NodeCore.Node,
         _ replica: borrowing ReplicaNode,
         _ process: ProcessFacts,

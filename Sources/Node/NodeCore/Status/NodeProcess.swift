@@ -3,7 +3,7 @@ package import HTTP
 
 /// What a `Node` asks the process that runs it, because the answer needs I/O.
 package protocol NodeProcess: AnyObject {
-    /// It may ask the file system, so it is read about once a second.
+    /// It may ask the file system, so it is not read in every loop iteration.
     var facts: ProcessFacts { get }
     /// The same as in `facts`, but cheap.
     var certificateTerms: [ProcessFacts.CertificateTerm] { get }

@@ -1,5 +1,5 @@
 import API
-package import Configuration
+import Configuration
 import Digest
 import Findings
 import HTTP
@@ -11,7 +11,7 @@ import Verification
 /// Keeps this node's recent results, and makes the report that it tells its peers.
 ///
 /// Apart from outcomes and refused opens, it samples the counters of the metrics, so it costs a request nothing.
-package final class NodeReporter {
+final class NodeReporter {
     private static let interval = Duration.seconds(1)
     /// A finding's `since` must not depend on when somebody asks.
     private static let diagnosisInterval = Duration.seconds(5)
@@ -34,7 +34,7 @@ package final class NodeReporter {
     private var disputes: [String: (attempt: AttemptID, time: Int64)] = [:]
     private var fingerprints: [String: String] = [:]
     /// Those of the configuration, which are slow to compute for many flows, and their hash.
-    package private(set) var settings: (fingerprints: [String: String], hash: SettingsHash) = (
+    private(set) var settings: (fingerprints: [String: String], hash: SettingsHash) = (
         [:], SettingsHash([:])
     )
     private var history = FindingHistory()

@@ -5,7 +5,6 @@ import HTTP
 import Journal
 import NodeCore
 import Outbound
-import Providers
 import Raft
 import Reactor
 import Replica
