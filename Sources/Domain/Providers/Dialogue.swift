@@ -204,7 +204,8 @@ package struct Dialogue {
     ///
     /// Several fraud keys report unless the call moves to a node that can ask the caller again.
     private func terminatorMark(of callback: Callback?, isMoving: Bool) -> String? {
-        guard flow.fraudKey != nil else { return nil }
+        // A node that does not know the attempt has a stand-in for its flow, so any single key may be the fraud key.
+        guard flow.fraudKey != nil || received.shape?.length == 1 else { return nil }
         return switch received.terminator {
         case .given: StepQuery.pound
         case .missing: isMoving || callback?.repeatsFraudKey != true ? StepQuery.timeout : nil

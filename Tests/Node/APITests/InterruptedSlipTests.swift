@@ -69,6 +69,28 @@ struct InterruptedSlipTests {
         }
     }
 
+    @Test(
+        "a node that does not know the attempt passes on how the entry has ended",
+        arguments: zip(entries.prefix(2), ["482913", "982913"])
+    )
+    func unknownFlow(entry: Entry, code: String) throws {
+        try withCall { cluster, _ in
+            try cluster.replicas.elect(0)
+            cluster.replicas.cutOff(2)
+            let body = #"{"flow":"locking","subject":"bob","challenge":{"digits":"\#(code)"}}"#
+            _ = try cluster.open("va_2", at: 1, body: body)
+            let phone = Phone(cluster, "va_2", call: "CA2")
+            try phone.post()
+            phone.node = 3
+            try press(entry, on: phone)
+            #expect(phone.document.isHold)
+            try Phone(cluster, "va_2", call: "CA2").post(
+                Phone.query(of: phone.document.redirect ?? "")
+            )
+            #expect(try cluster.subject("bob").locked == entry.reports)
+        }
+    }
+
     @Test("after a cancel, only a slip is unconfirmed", arguments: entries)
     func cancel(entry: Entry) throws {
         try withCall { cluster, phone in
