@@ -59,7 +59,8 @@ struct ClusterFileValue {
 
     private func mismatch(_ wanted: String) -> ConfigurationError {
         let subject = path == .root ? "it" : "\(path)"
-        return Self.failure("\(subject) is not \(wanted)", in: file, line: entry.line)
+        let problem = if case .null = entry.value { "is null" } else { "is not \(wanted)" }
+        return Self.failure("\(subject) \(problem)", in: file, line: entry.line)
     }
 
     private static func failure(_ problem: String, in file: String, line: Int) -> ConfigurationError

@@ -125,7 +125,7 @@ struct LocalClusterTests {
             (#"{"nodes": [{"node": "1"}]}"#, "nodes[0].node is not a number"),
             (#"{"nodes": [], "tokens": {"ingest": 1}}"#, "tokens.ingest is not a string"),
             (#"{"nodes": 1}"#, "nodes is not a list"),
-            (#"{"nodes": [], "tokens": null}"#, "tokens is not an object"),
+            (#"{"nodes": [], "tokens": null}"#, "tokens is null"),
             (
                 #"{nodes: [], tokens: {}, providers: {vonage: {secret: "s"}}}"#,
                 "providers.vonage.api_key is missing"
