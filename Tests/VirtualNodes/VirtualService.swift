@@ -93,6 +93,15 @@ final class VirtualService {
         }
     }
 
+    /// Whether over two thirds of some series of requests have failed, by at least so many.
+    func hasMostlyFailed(by margin: Int) -> Bool {
+        var excess = 0
+        return exchanges.contains {
+            excess = max(0, excess + ($0.failure == nil ? -2 : 1))
+            return excess >= margin
+        }
+    }
+
     /// A probe without a request.
     func connect(_ exchange: Exchange) {
         if let failure = drawFailure(at: exchange.node), !failure.arrives {

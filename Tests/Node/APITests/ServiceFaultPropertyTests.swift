@@ -171,8 +171,8 @@ struct ServiceFaultPropertyTests {
         let waitsForPeers =
             draw.probeFailure != nil && service.probes.contains { $0.node != leader }
         var limit = Duration.seconds(draw.kind != .checker && waitsForPeers ? 5 : 2)
-        // By chance, a share can look like an overload, after which the rate rises slowly.
-        if draw.kind == .receiver, service.hasFailed(inARow: 20) { limit = .seconds(15) }
+        // The manual says that a webhook slows down when over two thirds fail, as a smaller share can by chance.
+        if draw.kind == .receiver, service.hasMostlyFailed(by: 20) { limit = .seconds(15) }
         let late = others.late(at: draw.kind, after: limit)
         let allowed = others.count / 100
         #expect(late <= allowed, "only the failed requests suffer")
