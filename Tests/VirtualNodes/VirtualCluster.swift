@@ -13,7 +13,9 @@ import Verification
 /// Nodes in this process and in virtual time, with their configuration files in memory.
 final class VirtualCluster: TestCluster {
     let directory = "/cluster"
-    let document: ClusterDocument
+    /// It has every node that was ever made.
+    private(set) var document: ClusterDocument
+    var numbers: [Int]
     let replicas: Cluster
     private(set) lazy var checker = VirtualChecker(self)
     var carriers: [VirtualService] = []
@@ -24,6 +26,8 @@ final class VirtualCluster: TestCluster {
     var supportedLevel = Release.current.level
     /// How often each node has restarted within its process.
     private(set) var restarts: [Int: Int] = [:]
+    /// When each node has last stopped or died.
+    private(set) var endedAt: [Int: Instant] = [:]
     private var sizes = VirtualSizes()
     private var founders = Int.max
     /// The nodes whose regions no packet of another region reaches.
@@ -36,6 +40,7 @@ final class VirtualCluster: TestCluster {
     /// Without `timers`, they are those of production.
     init(nodes count: Int, timers: String) throws {
         document = VirtualFiles.document(nodes: count)
+        numbers = document.nodes.map(\.node)
         replicas = try Cluster(size: count, starting: [])
         files[secretsFile] = VirtualFiles.secrets(document)
         for node in document.nodes {
@@ -57,6 +62,19 @@ final class VirtualCluster: TestCluster {
                 }
             }
         }
+    }
+
+    /// Writes the file of a further node, as `verdict member add` does; it will start as with `--join`.
+    func makeJoiningNode() throws -> ClusterDocument.Node {
+        founders = min(founders, document.nodes.count)
+        let model = try member(numbers[0])
+        let node = VirtualFiles.node(document.nodes.count + 1)
+        files[configuration(of: node.node)] = try text(of: configuration(of: model.node))
+            .replacingFirst(VirtualFiles.identity(model), with: VirtualFiles.identity(node))
+            .replacingFirst("peers: [", with: "peers: [" + VirtualFiles.peer(node))
+        document.nodes.append(node)
+        replicas.addHost()
+        return node
     }
 
     /// Nodes that start from now on soon move decided attempts from memory to small data files.
@@ -222,7 +240,9 @@ final class VirtualCluster: TestCluster {
     }
 
     func kill(_ node: Int) {
-        if nodes[node] != nil { replicas.crash(node - 1) }
+        guard nodes[node] != nil else { return }
+        replicas.crash(node - 1)
+        endedAt[node] = replicas.now
         nodes[node] = nil
     }
     func isRunning(_ node: Int) -> Bool { nodes[node] != nil }

@@ -4,21 +4,23 @@
 enum VirtualFiles {
     static func document(nodes count: Int) -> ClusterDocument {
         ClusterDocument(
-            nodes: (1...count).map {
-                .init(
-                    node: $0,
-                    http: "127.0.0.1:810\($0)",
-                    public: "http://127.0.0.1:810\($0)",
-                    peer: "127.0.0.1:910\($0)",
-                    data: "node-\($0)"
-                )
-            },
+            nodes: (1...count).map(node),
             tokens: .init(
                 ingest: "ingest-token-0001",
                 read: "read-token-000001",
                 operate: "operate-token-001"
             ),
             providers: .init(twilio: .init(secret: "twilio-secret-0001"))
+        )
+    }
+
+    static func node(_ number: Int) -> ClusterDocument.Node {
+        ClusterDocument.Node(
+            node: number,
+            http: "127.0.0.1:810\(number)",
+            public: "http://127.0.0.1:810\(number)",
+            peer: "127.0.0.1:910\(number)",
+            data: "node-\(number)"
         )
     }
 
@@ -37,6 +39,14 @@ enum VirtualFiles {
             """
     }
 
+    /// The settings in which the nodes differ.
+    static func identity(_ node: ClusterDocument.Node) -> String {
+        """
+        node: \(node.node), region: "r\(node.node)", data: "\(node.data)",
+          http: "\(node.http)", public: "\(node.public)", peer: "\(node.peer)",
+        """
+    }
+
     /// An item of `peers`.
     static func peer(_ node: ClusterDocument.Node) -> String {
         #"{ node: \#(node.node), region: "r\#(node.node)", peer: "\#(node.peer)", http: "\#(node.http)" },"#
@@ -52,8 +62,8 @@ enum VirtualFiles {
             "Hello, this is a call to confirm a payment. You are paying {amount} to {payee}."
         return """
             {
-              cluster: "local-test", node: \(node.node), region: "r\(node.node)", data: "\(node.data)", secrets: "secrets.json5",
-              http: "\(node.http)", public: "\(node.public)", peer: "\(node.peer)",
+              cluster: "local-test", secrets: "secrets.json5",
+              \(identity(node))
               peers: [\(peers.joined())], bootstrap: "automatic",
               timers: { \(timers) },
               journal: { segment_mib: 1 },

@@ -29,12 +29,16 @@ struct VirtualProbes {
         let now = cluster.replicas.now
         let ended = pending.filter { $0.endsAt <= now }
         pending.removeAll { $0.endsAt <= now }
-        return ended.map { ($0.peer, $0.timedOut ?? healthAfterTimeout(of: $0.peer) ?? ask($0.peer)) }
+        return ended.map {
+            ($0.peer, $0.timedOut ?? healthAfterTimeout(of: $0.peer) ?? ask($0.peer))
+        }
     }
 
     /// `nil` if the peer's host answers.
     private func healthAfterTimeout(of peer: NodeID) -> PeerHealth? {
-        guard cluster.passesProbes(between: index + 1, Int(peer.number)) else { return .unreachable }
+        guard cluster.passesProbes(between: index + 1, Int(peer.number)) else {
+            return .unreachable
+        }
         guard let other = cluster.nodes[Int(peer.number)] else {
             return cluster.healthOfDeadNodes == .unreachable ? .unreachable : nil
         }
@@ -42,7 +46,9 @@ struct VirtualProbes {
     }
 
     private func ask(_ peer: NodeID) -> PeerHealth {
-        guard let other = cluster.nodes[Int(peer.number)], other.isListening else { return .notReady }
+        guard let other = cluster.nodes[Int(peer.number)], other.isListening else {
+            return .notReady
+        }
         return other.get("/readyz")?.status == 200 ? .ready : .notReady
     }
 }

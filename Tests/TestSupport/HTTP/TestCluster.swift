@@ -7,6 +7,8 @@ protocol TestCluster: AnyObject {
     var directory: String { get }
     var document: ClusterDocument { get }
     var clock: TestClock { get }
+    /// The nodes that clients use.
+    var numbers: [Int] { get }
 
     func edit(_ path: String, _ change: (String) -> String) throws
     func start(_ node: Int) throws

@@ -104,6 +104,14 @@ final class Cluster {
 
     // MARK: Nodes
 
+    /// A further host, with an empty disk and no process.
+    func addHost() {
+        let size = members.count + 1
+        members.append(Member(id: NodeID(UInt32(size)), place: UInt64(size)))
+        epoch = epoch.map { $0 + [0] } + [Array(repeating: 0, count: size)]
+        isCut = isCut.map { $0 + [false] } + [Array(repeating: false, count: size)]
+    }
+
     func start(_ node: Int) throws {
         members[node].run += 1
         let id = members[node].id
@@ -228,7 +236,13 @@ final class Cluster {
             if let driver = judging.driver {
                 driver.refusal(of: greeting, from: peer, incarnation: run)
             } else {
-                judging.replica.refusal(of: greeting, from: peer, run: run, isRunning: false, at: now)
+                judging.replica.refusal(
+                    of: greeting,
+                    from: peer,
+                    run: run,
+                    isRunning: false,
+                    at: now
+                )
             }
         guard let refusal else { return true }
         refusals.append((judge, node, refusal))

@@ -36,6 +36,7 @@ struct MemoryDisk: Disk {
         files[file] = bytes
     }
     mutating func flip(_ file: String, at offset: Int, bit: UInt8) { files[file]?[offset] ^= bit }
+    mutating func keepOnly(prefix: String) { files = files.filter { $0.key.hasPrefix(prefix) } }
     mutating func lose(_ file: String) { files[file] = nil }
     private func hasRoom(for more: Int) -> Bool {
         capacity == .max || bytes + more <= capacity

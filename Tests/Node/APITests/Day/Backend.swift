@@ -119,7 +119,7 @@ final class Backend {
             awaitsSuccessfulOpen = false
             refusedSubjects = []
         case 403: refusedSubjects.insert(request.part(after: #""subject":""#, before: "\"") ?? "")
-        case 503: awaitsSuccessfulOpen = true
+        case 503, 507: awaitsSuccessfulOpen = true
         default: break
         }
     }
@@ -131,7 +131,7 @@ final class Backend {
     ) throws {
         try day.agenda.send(request(), to: day.pick(nodes())) { [unowned self] response in
             if request().hasPrefix("PUT"), let response { note(response, toOpen: request()) }
-            if let response, response.status != 503 { return try resume(response) }
+            if let response, !day.mayRetry(after: response) { return try resume(response) }
             day.agenda.after(0.5) { [unowned self] in
                 try send(request, to: nodes, resume: resume)
             }

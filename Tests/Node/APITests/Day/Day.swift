@@ -5,17 +5,20 @@ import HTTP
 /// One drawn day on three whole nodes with production's timers, shortened to about a quarter of an hour.
 final class Day {
     private static let maxViolationsPerPromise = 3
+    private static let shownLogLines = 30
     /// Far more than the draws need.
     private static let longestSeconds = 3600.0
 
     let cluster: VirtualCluster
     let agenda: Agenda
+    let plan: DayPlan
     private(set) lazy var backend = Backend(self)
     private(set) lazy var traffic = DayTraffic(self)
     private(set) lazy var admin = DayOperator(self)
     private(set) lazy var findings = FindingOracle(self)
     private(set) lazy var webhooks = WebhookOracle(self)
     private(set) lazy var world = DayWorld(self)
+    private lazy var consumer = FeedConsumer(self)
     /// What the operator and the world did, for the reader of a failure.
     private(set) var events: [String] = []
     private(set) var violations: [String] = []
@@ -27,6 +30,7 @@ final class Day {
     init(seed: UInt64) throws {
         self.seed = seed
         random = SeededGenerator(seed: seed)
+        plan = DayPlan(seed: seed)
         cluster = try VirtualCluster(nodes: 3, timers: "")
         agenda = Agenda(cluster)
     }
@@ -42,9 +46,11 @@ final class Day {
         traffic.start()
         admin.start()
         world.start()
+        try consumer.start()
         let isOver = { [self] in traffic.isOver && admin.isDone && world.isDone }
         try agenda.run(for: Self.longestSeconds, orUntil: isOver)
         expect(isOver(), .stepsEnd, "somebody still waits")
+        guard isOver() else { return }
         try agenda.run(for: DayFlow.expirySeconds)
         try admin.tidyUp()
         try agenda.run(for: 2 * WebhookOracle.deliverySeconds)
@@ -52,6 +58,7 @@ final class Day {
         let outcomes = try backend.read(stream: "feed")
         let alerts = try backend.read(stream: "alerts")
         for person in traffic.people { person.judge(outcomes: outcomes, alerts: alerts) }
+        consumer.judge(outcomes)
         webhooks.judge(outcomes)
         try webhooks.judgeDeadLetters(outcomes)
         if idles { try agenda.run(for: FindingOracle.memorySeconds + DayFlow.expirySeconds) }
@@ -61,10 +68,45 @@ final class Day {
         )
         let settings = Incident.Setting.allCases
         try Incident.allCases[Int(incident)].play(on: self, settings[Int(turn) % settings.count])
+        try judgeMetrics()
         try Night(after: self, secrets: secrets).play()
+        try judgeLogs()
+    }
+
+    /// A trap ends the tests' process, and `VirtualCluster` reports a node that fails.
+    private func judgeLogs() throws {
+        for node in cluster.document.nodes.map(\.node) {
+            let log = try cluster.log(node)
+            if log.contains("snapshot installed") { count(Maintenance.snapshot) }
+            for sign in ["has diverged", "no majority of the nodes has the same"] {
+                expect(!log.contains(sign), .nodesRun, "node \(node): \(sign)")
+            }
+        }
+    }
+
+    /// Call it before the night, whose restarts reset the counters.
+    private func judgeMetrics() throws {
+        if try cluster.gauge("verdict_record_loads_total", at: 1) > 0 { count(DayPlan.paged) }
+        let comparisons = try cluster.gauge("verdict_digest_checks_total", at: 1)
+        expect(comparisons > 0, .nodesRun, "the states were never compared")
     }
 
     func note(_ event: String) { events.append("\(time): \(event)") }
+
+    /// For the reader of a failure.
+    func warningsInLogs() throws -> [String] {
+        try cluster.document.nodes.map(\.node).flatMap { node in
+            try cluster.log(node).split(separator: "\n").filter {
+                !$0.contains("level=info") && !$0.contains("component=audit")
+            }
+            .suffix(Self.shownLogLines).map { "node \(node): \($0)" }
+        }
+    }
+
+    /// Whether a client may be told to try elsewhere; any other failure breaks a promise.
+    func mayRetry(after response: Response) -> Bool {
+        response.status == 503 || response.status == 507 && world.storage.hasFullDisk
+    }
 
     func count(_ draw: some Any) { drawn.insert("\(draw)") }
 

@@ -1,6 +1,7 @@
 @testable import TestSupport
 @testable import VirtualNodes
 import HTTP
+import Verification
 
 /// Edits the master files, and copies them host by host with a minute or two in between; it may forget a host.
 final class DayOperator {
@@ -15,13 +16,14 @@ final class DayOperator {
     private(set) var loaded: [Int: DaySettings] = [:]
     private(set) var pausedTeam: Team?
     private unowned let day: Day
+    private(set) lazy var maintenance = Maintenance(day)
     private var files = DaySettings()
     /// What each host's disk has.
     private var copies: [Int: DaySettings] = [:]
     /// The nodes that have not read the newest secrets, which all hosts share here.
     private var lackingSecrets: Set<Int> = []
     private var outdatedNodes: [Int] {
-        cluster.numbers.filter { loaded[$0] != files || lackingSecrets.contains($0) }
+        loaded.keys.sorted().filter { loaded[$0] != files || lackingSecrets.contains($0) }
     }
     private var cluster: VirtualCluster { day.cluster }
 
@@ -36,9 +38,19 @@ final class DayOperator {
         try cluster.edit(cluster.secretsFile) {
             $0.replacingFirst("digest_key:", with: "webhooks: { \(secrets.joined()) }, digest_key:")
         }
-        for node in cluster.numbers { try copyFiles(to: node) }
-        for node in cluster.numbers { try start(node) }
+        if day.plan.isPaged { try usePaging() }
+        if day.plan.procedure == .upgrade { cluster.supportedLevel = .floor }
+        for node in cluster.numbers { try install(on: node) }
         try cluster.awaitReady()
+    }
+
+    private func usePaging() throws {
+        cluster.useDataFiles()
+        for node in cluster.numbers {
+            try cluster.edit(cluster.configuration(of: node)) {
+                $0.replacingFirst("journal:", with: "state: { index_after_records: 100 }, journal:")
+            }
+        }
     }
 
     func start() {
@@ -57,17 +69,41 @@ final class DayOperator {
             hasRetired(.legacy) && !files.sends(.legacy, to: .bank)
         }
         day.findings.allow(["webhook_paused"]) { [unowned self] _ in pausedTeam != nil }
-        work(through: Array(day.some(of: Chore.allCases).prefix(3)))
+        maintenance.start()
+        let chores = Array(day.some(of: Chore.allCases).prefix(3))
+        let count = day.plan.choresBeforeProcedure
+        let finish: Agenda.Step = { [unowned self] in
+            work(through: Array(chores.dropFirst(count))) { [unowned self] in isDone = true }
+        }
+        work(through: Array(chores.prefix(count))) { [unowned self] in
+            guard let procedure = day.plan.procedure else { return try finish() }
+            maintenance.play(procedure, then: finish)
+        }
     }
 
     /// Does what the findings ask for.
     func tidyUp() throws {
+        try reloadOutdatedNodes()
+        if let pausedTeam { try operate("/v1/webhooks/\(pausedTeam)/resume") }
+        pausedTeam = nil
+    }
+
+    func reloadOutdatedNodes() throws {
         for node in outdatedNodes {
             try copyFiles(to: node)
             try reload(node)
         }
-        if let pausedTeam { try operate("/v1/webhooks/\(pausedTeam)/resume") }
-        pausedTeam = nil
+    }
+
+    func install(on node: Int) throws {
+        try copyFiles(to: node)
+        try start(node)
+    }
+
+    /// The node has left the cluster.
+    func forget(_ node: Int) {
+        day.findings.noteCauses()
+        loaded[node] = nil
     }
 
     func nodes(with flow: DayFlow) -> [Int] {
@@ -95,7 +131,7 @@ final class DayOperator {
                     /calls_per_second: \d+/,
                     with: "calls_per_second: \(files.callsPerSecond)"
                 )
-            return head + files.text + "}"
+            return head + files.text + "} // of node \(node)"
         }
     }
 
@@ -104,39 +140,59 @@ final class DayOperator {
         lackingSecrets = Set(cluster.numbers)
     }
 
-    /// The operator gives up while that node is away, because a later transfer would surprise the day.
+    /// The operator gives up while any node is away, because a later transfer would surprise the day.
     func transferLeadership(to node: Int) throws {
         let body = #"{"node":\#(node),"forward":true}"#
-        try operate("/v1/cluster/leader", body: body) { [unowned self] in !day.world.lacksNode }
+        try operate(
+            "/v1/cluster/leader",
+            body: body,
+            while: { [unowned self] in !day.world.lacksNode }
+        )
     }
 
-    private func operate(
+    /// Tries again as the commands do: at any node, unless one is named or must lead.
+    func operate(
         _ path: String,
+        method: String = "POST",
         body: String? = nil,
+        at node: Int? = nil,
+        then next: @escaping Agenda.Step = {},
         while isWanted: @escaping () -> Bool = { true }
     ) throws {
         guard isWanted() else { return }
-        let request = Wire.request("POST", path, token: cluster.document.tokens.operate, body: body)
-        try day.agenda.send(request, to: day.pick(cluster.numbers)) { [unowned self] response in
-            guard let response, response.status != 503 else {
+        let request = Wire.request(method, path, token: cluster.document.tokens.operate, body: body)
+        let changesMembers = path.hasPrefix("/v1/cluster/members")
+        let target = (changesMembers ? cluster.leaders.first : node) ?? day.pick(cluster.numbers)
+        try day.agenda.send(request, to: target) { [unowned self] response in
+            let problem = response?.problem?.name
+            day.note("\(path) at node \(target): \(problem ?? "\(response?.status ?? 0)")")
+            // A leader transfers its leadership before it is removed, and promotes only a node that has caught up.
+            let mayPass = changesMembers && ["not-leader", "not-caught-up"].contains(problem)
+            guard let response, !day.mayRetry(after: response), !mayPass else {
                 return day.agenda.after(1) { [unowned self] in
-                    try operate(path, body: body, while: isWanted)
+                    try operate(
+                        path,
+                        method: method,
+                        body: body,
+                        at: node,
+                        then: next,
+                        while: isWanted
+                    )
                 }
             }
-            day.expect(
-                response.status < 400,
-                .operatorsRequestWorks,
-                "\(path): \(response.text)"
-            )
+            day.expect(response.status < 400, .operatorsRequestWorks, "\(path): \(response.text)")
+            try next()
         }
     }
 
-    private func work(through chores: [Chore]) {
-        guard let chore = chores.first else { return isDone = true }
+    private func work(through chores: [Chore], then next: @escaping Agenda.Step) {
+        guard let chore = chores.first else { return day.agenda.after(0, next) }
         day.agenda.after(day.seconds(5...60)) { [unowned self] in
             day.note("the operator begins to \(chore)")
             day.count(chore)
-            try perform(chore) { [unowned self] in work(through: Array(chores.dropFirst())) }
+            try perform(chore) { [unowned self] in
+                work(through: Array(chores.dropFirst()), then: next)
+            }
         }
     }
 

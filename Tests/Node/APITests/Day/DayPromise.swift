@@ -16,6 +16,9 @@ enum DayPromise: String {
     case followerPasses = "whoever follows the prompts passes"
     case typedOnce = "an entry is typed once, unless the call has moved"
     case pageLetsIn = "a page lets in whoever types the right code"
+    case noMoveToDeadNode = "no call is sent to a node that is known to be dead"
+    case feedIsWhole = "a feed consumer gets each outcome once, in order"
+    case nodesRun = "no node traps or diverges"
     case webhookWithholds = "a webhook gets nothing that the leader's settings withhold"
     case webhookDelivers = "a webhook promptly gets what the leader's settings allow"
 }

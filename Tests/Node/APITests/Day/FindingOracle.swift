@@ -8,6 +8,8 @@ final class FindingOracle {
     private struct Allowance {
         let codes: [String]
         let severity: String
+        /// `hasCause` gets the node that a finding names, instead of the one that lists it.
+        var isAboutNode = false
         let hasCause: (_ node: Int) -> Bool
         /// By node.
         var until: [Int: Double] = [:]
@@ -36,13 +38,20 @@ final class FindingOracle {
         allowances.append(Allowance(codes: codes, severity: severity, hasCause: hasCause))
     }
 
+    /// For warnings that name a node, whoever lists them.
+    func allowAboutNode(_ codes: [String], while hasCause: @escaping (_ node: Int) -> Bool) {
+        allowances.append(
+            Allowance(codes: codes, severity: "warning", isAboutNode: true, hasCause: hasCause)
+        )
+    }
+
     /// For a warning that describes the last hour.
     func allowForAnHour(_ code: String) { remembered[code] = day.agenda.now + Self.memorySeconds }
 
     /// Call it before a short cause ends.
     func noteCauses() {
         for at in allowances.indices {
-            for node in day.cluster.numbers where allowances[at].hasCause(node) {
+            for node in 1...day.cluster.document.nodes.count where allowances[at].hasCause(node) {
                 allowances[at].until[node] = day.agenda.now + Self.lingerSeconds
             }
         }
@@ -69,8 +78,10 @@ final class FindingOracle {
     private func judge(_ finding: Finding, at node: Int) {
         let severity = finding.severity.rawValue
         let hasCause = allowances.contains {
-            $0.codes.contains(finding.code) && $0.severity == severity
-                && ($0.hasCause(node) || day.agenda.now < $0.until[node, default: 0])
+            guard $0.codes.contains(finding.code), $0.severity == severity,
+                let key = $0.isAboutNode ? finding.node : node
+            else { return false }
+            return $0.hasCause(key) || day.agenda.now < $0.until[key, default: 0]
         }
         let isRemembered =
             finding.severity == .warning && day.agenda.now < remembered[finding.code, default: 0]

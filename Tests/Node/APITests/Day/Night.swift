@@ -6,7 +6,7 @@ import Providers
 import Testing
 import Verification
 
-/// What follows a day: each platform delivers late, pages reuse their idempotency keys, and payers are interrupted.
+/// What follows a day: platforms deliver and retry late, pages reuse their idempotency keys, and payers are interrupted.
 struct Night {
     private static let code = "482913"
 
@@ -24,7 +24,9 @@ struct Night {
     }
 
     func play() throws {
+        let retry = try verifyAtFallbackURL()
         try deliverLate()
+        try retry()
         try reuseKey(times: day.pick([0, 1, 2, 3, 4, 5]))
         try pressFraudDigit(
             withPound: day.chance(percent: 30),
@@ -37,6 +39,36 @@ struct Night {
         let response = try cluster.open(attempt, at: node, body: body)
         day.expect(response.status == 201, .openSucceeds, "\(attempt): \(response.text)")
         return response
+    }
+
+    /// These platforms do not say which URL has failed, so the node looks for a later attempt of the call.
+    ///
+    /// - Returns: the platform's retry, for a time when the records have left the nodes' memory.
+    private func verifyAtFallbackURL() throws -> () throws -> Void {
+        let vendor = day.pick(
+            vendors.filter { ["plivo", "telnyx", "bandwidth"].contains($0.client.name) }
+        )
+        let body = #"{"flow":"login","challenge":{"digits":"\#(Self.code)"},"call":"CA-night"}"#
+        let node = node
+        let link = try vendor.link(
+            to: open("va_fallback", body).callbackPath + "&fallback=1",
+            at: node
+        )
+        let send = { try vendor.send(.gathered(Self.code), call: "CA-night", to: link, at: node) }
+        let first = try send()
+        day.expect(
+            try cluster.attempt("va_fallback").state == "verified",
+            .followerPasses,
+            "\(first?.text ?? "")"
+        )
+        return {
+            let again = try send()
+            day.expect(
+                again?.body == first?.body,
+                .sameBytes,
+                "\(first?.text ?? ""), then \(again?.text ?? "")"
+            )
+        }
     }
 
     private func deliverLate() throws {

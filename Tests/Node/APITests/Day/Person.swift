@@ -46,7 +46,7 @@ final class Person {
     /// The number of the entry with which the victim has completed the report.
     private var reportingEntry: Int?
     private var code = ""
-    private var call: PlatformCall?
+    private var call: (any DayCall)?
     private var rings = 0
     private var prompts = 0
     private var readings = 0
@@ -97,7 +97,7 @@ final class Person {
                 )
             }
             code = response.text.part(after: #""digits":""#, before: "\"") ?? code
-            if !isDialled, habit != .doesNotAnswer { callIn() }
+            if !isDialled, habit != .doesNotAnswer { try callIn() }
             guard habit == .asksAgainAndAgain else { return }
             for count in 1...Self.furtherRequests {
                 day.agenda.after(Double(count)) { [unowned self] in
@@ -134,43 +134,60 @@ final class Person {
         rings += 1
         day.expect(rings == 1, .oneRing, attempt)
         guard rings == 1 else { return }
-        begin(
+        let call = begin(
             at: dial["Url"] ?? "",
             fallback: dial["FallbackUrl"] ?? "",
             status: dial["StatusCallback"] ?? ""
         )
-        call?.report(status: "ringing", sequence: 1)
+        call.report(status: "ringing", sequence: 1)
     }
 
-    private func callIn() {
-        let urls = day.shuffled(day.cluster.document.nodes).map {
-            "\($0.public)/v1/callbacks/twilio/\(attempt)"
+    private func callIn() throws {
+        // These IVRs read no code out, and on the JSON API a lone fraud digit is a report.
+        let fitsIVR = flow != .otp && habit != .slipsOnFraudDigit
+        if day.plan.hasOwnIVRs, fitsIVR, day.chance(percent: 50) { return callOwnIVR() }
+        let urls = try day.shuffled(day.cluster.numbers).map {
+            "\(try day.cluster.member($0).public)/v1/callbacks/twilio/\(attempt)"
         }
         begin(at: urls[0], fallback: urls[1], status: urls[0])
     }
 
-    private func begin(at url: String, fallback: String, status: String) {
-        call = PlatformCall(
+    private func callOwnIVR() {
+        let call = IVRCall(day, attempt: attempt, id: callID) { [unowned self] in try hear($0) }
+        self.call = call
+        day.agenda.after(day.seconds(2...12)) { [unowned self] in
+            try call.answer()
+            if flow == .app { confirmInApp() }
+        }
+    }
+
+    @discardableResult
+    private func begin(at url: String, fallback: String, status: String) -> PlatformCall {
+        let call = PlatformCall(
             day,
             attempt: attempt,
             id: callID,
             fallbackURL: fallback,
             statusURL: status
-        ) { [unowned self] in
-            let reaction = try react(to: $0)
-            if case .keys = reaction { entries += 1 }
-            return reaction
-        }
+        ) { [unowned self] in try hear($0) }
+        self.call = call
         day.agenda.after(day.seconds(2...12)) { [unowned self] in
             guard habit != .doesNotAnswer else {
-                return call?.report(status: "no-answer", sequence: 2) ?? ()
+                return call.report(status: "no-answer", sequence: 2)
             }
-            try call?.answer(at: url)
+            try call.answer(at: url)
             if flow == .app { confirmInApp() }
         }
+        return call
     }
 
-    private func react(to document: String) throws -> PlatformCall.Reaction {
+    private func hear(_ prompt: String) throws -> Reaction {
+        let reaction = try react(to: prompt)
+        if case .keys = reaction { entries += 1 }
+        return reaction
+    }
+
+    private func react(to document: String) throws -> Reaction {
         prompts += 1
         if flow == .device { code = Self.drawnDigits(in: document) ?? code }
         if habit.isVictim { return report() }
@@ -187,7 +204,7 @@ final class Person {
         }
     }
 
-    private func report() -> PlatformCall.Reaction {
+    private func report() -> Reaction {
         if hasReported {
             guard habit == .reportsAndConfirms else { return .hangUp }
             reportingEntry = reportingEntry ?? entries + 1
@@ -206,7 +223,7 @@ final class Person {
         return .keys(Self.fraudDigit, pound: pound)
     }
 
-    private func hearCode() -> PlatformCall.Reaction {
+    private func hearCode() -> Reaction {
         readings += 1
         if habit == .keysSpokenCodeIntoPhone, let digit = code.dropFirst(readings - 1).first {
             return .keys(String(digit))

@@ -3,26 +3,16 @@
 import HTTP
 
 /// One call as Twilio plays it: it follows documents and its fallback URL, and repeats and delays requests.
-final class PlatformCall {
-    enum Reaction {
-        case keys(String, pound: Bool = false)
-        case silence, hangUp
-    }
-
+final class PlatformCall: DayCall {
     private static let repeatPercent = 15
     private static let gatherTimeoutSeconds = 10.0
 
-    /// It has gone on at another node.
     private(set) var wasMoved = false
-    /// It had moved to its fallback node, which has then stopped too.
     private(set) var hasLostBothNodes = false
     private(set) var hasReachedTarget = false
     private(set) var endedAt: Double?
-    /// How many of the person's entries a node has answered with a document.
     private(set) var acknowledgedEntries = 0
-    /// Its newest entry has got nothing but holds, so a node may still have it in its intake.
     private(set) var isEntryHeld = false
-    /// The requests and documents, for the reader of a failure.
     private(set) var transcript: [String] = []
     private unowned let day: Day
     private let attempt, id: String
@@ -85,6 +75,13 @@ final class PlatformCall {
             }
             if fields["Digits"] != nil { acknowledgedEntries += 1 }
             isEntryHeld = response.isHold && url.contains("step=")
+            if response.isHold, let target = response.redirect.map(destination) {
+                day.expect(
+                    !day.world.hasSeenDeath(of: target, from: node),
+                    .noMoveToDeadNode,
+                    "\(attempt) at node \(node): \(response.text)"
+                )
+            }
             repeatLater(url, fields, first: response)
             try run(response)
         }
@@ -134,7 +131,7 @@ final class PlatformCall {
         guard first.disposition != nil, day.chance(percent: Self.repeatPercent) else { return }
         day.agenda.after(day.seconds(0...40)) { [unowned self] in
             try post(url, fields, to: day.pick(day.cluster.numbers)) { [unowned self] response in
-                guard let response, response.status != 503, !response.isHold else { return }
+                guard let response, !day.mayRetry(after: response), !response.isHold else { return }
                 day.expect(
                     response.body == first.body,
                     .sameBytes,

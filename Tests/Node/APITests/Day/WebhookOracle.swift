@@ -34,6 +34,7 @@ final class WebhookOracle {
     private var arrivals: [Team: [String: Double]] = [:]
     /// By their start; those of a deposed leader and its successor overlap.
     private var periods: [Period] = []
+    private var stalls = Spans()
 
     init(_ day: Day) { self.day = day }
 
@@ -51,7 +52,10 @@ final class WebhookOracle {
             periods.contains(where: \.leaderMissesUnlistedFlow)
         }
         followLeader()
-        day.agenda.every(0.25) { [unowned self] in followLeader() }
+        day.agenda.every(0.25) { [unowned self] in
+            followLeader()
+            stalls.follow(day.world.leaderIsHeldUp, at: day.agenda.now)
+        }
         // A node can lead, deliver and step down between two samples.
         day.agenda.leadersChanged = { [unowned self] in followLeader() }
     }
@@ -117,7 +121,8 @@ final class WebhookOracle {
 
     private func judge(_ attempt: String, of flow: DayFlow, decidedAt: Double, for team: Team) {
         let later = periods.filter { $0.end >= decidedAt && $0.sends(flow, to: team) != nil }
-        let due = deadline(in: later, from: decidedAt)
+        let start = stalls.firstGap(of: Self.deliverySeconds, from: decidedAt)
+        let due = deadline(in: later, from: start)
         let choices = later.filter { $0.start <= due }.compactMap { $0.sends(flow, to: team) }
         let arrival = arrivals[team]?[attempt]
         let detail =
