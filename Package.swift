@@ -262,6 +262,8 @@ let commands: [Target] = [
         ],
         flags: small
     ),
+    // Optimised, because a relay must add no delay of its own.
+    module("Relays", in: .commands, ["Reactor"], flags: []),
     // Optimised, because `verdict agi` serves real callers.
     module(
         "CallPlayback",
@@ -278,7 +280,7 @@ let commands: [Target] = [
         [
             "Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store",
             "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "CallPlayback", "Findings",
-            "Text", "ConfigurationIO", "Pseudorandom",
+            "Text", "ConfigurationIO", "Pseudorandom", "Relays",
         ],
         flags: unoptimized
     ),
@@ -313,7 +315,7 @@ let testbed: [Target] = [
         in: .testbed,
         [
             "CLI", "CallPlayback", "Client", "Configuration", "Chaos", "Verification", "Digest",
-            "HTTP", "Providers", "Reactor", "ConfigurationIO", "Pseudorandom",
+            "HTTP", "Providers", "Reactor", "ConfigurationIO", "Pseudorandom", "Relays",
         ],
         flags: []
     ),
@@ -322,7 +324,7 @@ let testbed: [Target] = [
         in: .testbed,
         [
             "Harness", "CLI", "CallPlayback", "Client", "Chaos", "Verification", "Digest", "HTTP",
-            "Providers", "Reactor", "Pseudorandom",
+            "Providers", "Reactor", "Pseudorandom", "Relays",
         ],
         flags: unoptimized
     ),
@@ -332,7 +334,7 @@ let testbed: [Target] = [
         [
             "Harness", "CLI", "CallPlayback", "Client", "Configuration", "Chaos", "Backup",
             "Replica", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP", "Providers",
-            "Reactor", "TLS", "ConfigurationIO", "Pseudorandom",
+            "Reactor", "TLS", "ConfigurationIO", "Pseudorandom", "Relays",
         ],
         flags: []
     ),
@@ -460,7 +462,7 @@ let testTargets: [Target] = [
         [
             "Program", "API", "CLI", "CallPlayback", "Client", "Harness", "Server", "Configuration",
             "HTTP", "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands", "TLS",
-            "Findings", "ConfigurationIO", "Benchmarks", "CLinux", "ChaosRunner", "Chaos",
+            "Findings", "ConfigurationIO", "Benchmarks", "CLinux", "ChaosRunner", "Chaos", "Relays",
         ]
     ),
     tests(of: "Simulator", in: .testbed, ["Simulator"]),

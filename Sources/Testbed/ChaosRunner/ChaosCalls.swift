@@ -6,6 +6,7 @@ import HTTP
 import Harness
 import Providers
 import Reactor
+import Relays
 import Verification
 
 /// Plays the calls that the carriers place: they report to the URL in their request, and follow its documents.
@@ -14,7 +15,7 @@ final class ChaosCalls {
     /// Ends a call that is kept on hold.
     private static let maxDocuments = 10
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let client: HarnessClient
     private let nodes: [ClusterFile.Node]
     private let twilio: TwiMLClient
@@ -27,7 +28,7 @@ final class ChaosCalls {
     var verified: (String) -> Void = { _ in }
     var missed: (String) -> Void = { _ in }
 
-    init(_ loop: HarnessLoop, _ cluster: RelayedCluster, seed: UInt64, patience: UInt64)
+    init(_ loop: PollLoop, _ cluster: RelayedCluster, seed: UInt64, patience: UInt64)
         throws(CommandFailure)
     {
         (self.loop, self.patience, nodes) = (loop, patience, cluster.file.nodes)

@@ -4,6 +4,7 @@ import Client
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// A client that opens attempts with `dial` and asks for further calls, repeating every request at other nodes.
 final class ChaosDials {
@@ -14,7 +15,7 @@ final class ChaosDials {
     private static let maxKeys = 3
     private static let maxTries = 60
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let requests: HarnessRequests
     private let carriers: ChaosCarriers
     private let calls: ChaosCalls
@@ -33,7 +34,7 @@ final class ChaosDials {
 
     /// Begins at once; `patience` is a request's timeout in nanoseconds.
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ cluster: RelayedCluster,
         _ carriers: ChaosCarriers,
         seed: UInt64,

@@ -4,11 +4,12 @@ import Digest
 import HTTP
 import Harness
 import Reactor
+import Relays
 import Verification
 
 /// Exports the evidence of recent outcomes during a run, from one node after another.
 final class ChaosEvidence {
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let requests: HarnessRequests
     private let client: HarnessClient
     private let nodeCount: Int
@@ -21,7 +22,7 @@ final class ChaosEvidence {
     private var isStopped = false
 
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ requests: HarnessRequests,
         addresses: [ResolvedAddress],
         newest: @escaping () -> ObservedItem?

@@ -5,10 +5,11 @@ import Client
 import Glibc
 import Harness
 import Reactor
+import Relays
 
 /// Brings about the faults of a schedule, and ends them.
 final class ChaosFaults {
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let nodes: ChaosNodes
     private let load: ChaosLoad
     private let monitor: ClusterMonitor
@@ -24,7 +25,7 @@ final class ChaosFaults {
     private var isOver = false
 
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ nodes: ChaosNodes,
         _ load: ChaosLoad,
         _ monitor: ClusterMonitor,

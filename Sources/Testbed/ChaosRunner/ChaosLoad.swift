@@ -4,6 +4,7 @@ import Client
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// Carries out the scripts of attempts: opens them at a rate and posts their callbacks as platforms
 /// do, to the nearest node first and after a time-out or a refusal to another one; and reads.
@@ -20,7 +21,7 @@ final class ChaosLoad {
         var patience: UInt64
     }
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let settings: Settings
     private let requests: ScriptRequests
     private let nodes: Int
@@ -60,7 +61,7 @@ final class ChaosLoad {
     private(set) var decisions = 0
 
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ settings: Settings,
         _ requests: ScriptRequests,
         addresses: [ResolvedAddress],

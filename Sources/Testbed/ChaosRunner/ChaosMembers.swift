@@ -4,13 +4,14 @@ import Glibc
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// The fault `members`: adds and removes an extra node, or replaces a member, while other faults go on.
 ///
 /// A new member takes over the slot of the old one, so the load, the faults and the checks keep their addresses.
 /// Begin a fault only while nothing is `pending`.
 final class ChaosMembers {
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let nodes: ChaosNodes
     private let load: ChaosLoad
     private let evidence: ChaosEvidence
@@ -22,7 +23,7 @@ final class ChaosMembers {
     private(set) var unexpectedEnds: [String] = []
 
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ nodes: ChaosNodes,
         _ load: ChaosLoad,
         _ evidence: ChaosEvidence

@@ -6,6 +6,7 @@ import FoundationEssentials
 import Glibc
 import Harness
 import Reactor
+import Relays
 
 /// The nodes of a run: their supervision, fault pages and disks.
 final class ChaosNodes {
@@ -43,9 +44,9 @@ final class ChaosNodes {
     private(set) var unexpectedEnds: [String] = []
     /// When each node was started, by its number in the cluster.
     private(set) var starts: [Int: [UInt64]] = [:]
-    private let loop: HarnessLoop
+    private let loop: PollLoop
 
-    init(_ loop: HarnessLoop, _ cluster: RelayedCluster) throws(CommandFailure) {
+    init(_ loop: PollLoop, _ cluster: RelayedCluster) throws(CommandFailure) {
         self.loop = loop
         self.cluster = cluster
         for number in 1...cluster.count {

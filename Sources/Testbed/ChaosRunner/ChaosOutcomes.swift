@@ -1,17 +1,18 @@
 import Chaos
 import Harness
 import Reactor
+import Relays
 
 /// Records what a feed consumer and a webhook receiver get during a run, and each node's feed at its end.
 final class ChaosOutcomes {
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let requests: HarnessRequests
     private let addresses: [ResolvedAddress]
     private var followers: [FeedFollower] = []
     private var history: OutcomeHistory
 
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ requests: HarnessRequests,
         _ receiver: WebhookReceiver,
         addresses: [ResolvedAddress]

@@ -7,6 +7,7 @@ import Glibc
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// One chaos run: real nodes under load and faults, healed, heard again, read, and judged.
 final class ChaosRun: HarnessRun {
@@ -36,7 +37,7 @@ final class ChaosRun: HarnessRun {
     private static let indexAfterRecords = 200
 
     private let settings: Settings
-    let loop: HarnessLoop
+    let loop: PollLoop
     private let nodes: ChaosNodes
     private let receiver: WebhookReceiver
     private let carriers: ChaosCarriers
@@ -56,7 +57,7 @@ final class ChaosRun: HarnessRun {
     init(_ settings: Settings) throws(CommandFailure) {
         self.settings = settings
         do throws(SystemError) {
-            loop = try HarnessLoop()
+            loop = try PollLoop()
             receiver = try WebhookReceiver(loop, seed: settings.seed)
             carriers = try ChaosCarriers(loop, seed: settings.seed)
         } catch {

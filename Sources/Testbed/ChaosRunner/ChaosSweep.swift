@@ -3,10 +3,11 @@ import Client
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// When all is over: hears every answer again from every node, and reads what the nodes hold.
 final class ChaosSweep {
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let load: ChaosLoad
     private let requests: ScriptRequests
     private let client: HarnessClient
@@ -22,7 +23,7 @@ final class ChaosSweep {
     private static let width = 8
 
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ load: ChaosLoad,
         _ requests: ScriptRequests,
         addresses: [ResolvedAddress]

@@ -2,13 +2,14 @@ import Client
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// Runs the steps of membership changes in order, and repeats each one until it succeeds.
 final class MemberSteps {
     /// Makes one try, and reports whether it has succeeded.
     private typealias Attempt = (@escaping (Bool) -> Void) throws -> Void
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let cluster: RelayedCluster
     private let requests: HarnessRequests
     /// By slot, or by number for an extra node.
@@ -19,7 +20,7 @@ final class MemberSteps {
     /// Changes that the cluster has confirmed.
     private(set) var changes = 0
 
-    init(_ loop: HarnessLoop, _ cluster: RelayedCluster) throws(CommandFailure) {
+    init(_ loop: PollLoop, _ cluster: RelayedCluster) throws(CommandFailure) {
         self.loop = loop
         self.cluster = cluster
         requests = try HarnessRequests(cluster.file)

@@ -4,6 +4,7 @@ import Digest
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// Verifies new attempts until one gets a proof that is valid by this machine's clock, which no fault moves.
 struct ProofProbe {

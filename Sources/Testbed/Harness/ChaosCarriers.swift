@@ -4,6 +4,7 @@ package import Chaos
 import Client
 import HTTP
 package import Reactor
+package import Relays
 
 /// Two carriers with Twilio's API on loopback: the first fails in several ways, the second places every call.
 package final class ChaosCarriers {
@@ -21,7 +22,7 @@ package final class ChaosCarriers {
     /// Longer than a node waits for a carrier.
     private static let tooLateMilliseconds = 11_000
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     package let servers: [LoopbackServer]
     private var random: RandomStream
     package private(set) var requests: [CarrierRequest] = []
@@ -32,7 +33,7 @@ package final class ChaosCarriers {
     package var maxCallsPerHour = 100_000
     package var placed: (Call) -> Void = { _ in }
 
-    package init(_ loop: HarnessLoop, seed: UInt64) throws(SystemError) {
+    package init(_ loop: PollLoop, seed: UInt64) throws(SystemError) {
         self.loop = loop
         servers = [try LoopbackServer(loop), try LoopbackServer(loop)]
         random = RandomStream(seed: seed, stream: "carriers")

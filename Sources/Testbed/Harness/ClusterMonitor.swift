@@ -2,6 +2,7 @@ package import Chaos
 import Client
 import HTTP
 package import Reactor
+package import Relays
 
 /// Asks each node again and again who leads, as it sees it.
 package final class ClusterMonitor {
@@ -12,7 +13,7 @@ package final class ClusterMonitor {
         var applied: UInt64
     }
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let client: HarnessClient
     private let requests: HarnessRequests
     private let nodes: Int
@@ -29,7 +30,7 @@ package final class ClusterMonitor {
 
     /// `number` gives the number of the node in a slot; everything else here names slots.
     package init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ requests: HarnessRequests,
         addresses: [ResolvedAddress],
         number: @escaping (Int) -> Int = { $0 }

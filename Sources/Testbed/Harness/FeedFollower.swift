@@ -1,13 +1,14 @@
 package import Chaos
 import Client
 import HTTP
+package import Relays
 
 /// Follows the feed with long polls until it is stopped.
 package final class FeedFollower {
     private static let limit = 1000
     private static let timeout: UInt64 = 4_000_000_000
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let requests: HarnessRequests
     private let client: HarnessClient
     private let nodes: [Int]
@@ -24,7 +25,7 @@ package final class FeedFollower {
 
     /// `nodes` are the indexes of the nodes that it may ask.
     package init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ requests: HarnessRequests,
         _ client: HarnessClient,
         nodes: [Int],

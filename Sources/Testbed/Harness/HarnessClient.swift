@@ -1,5 +1,6 @@
 package import HTTP
 package import Reactor
+package import Relays
 
 /// Somebody who asks the nodes over connections of their own: a region's platforms, a reader.
 package final class HarnessClient {
@@ -23,7 +24,7 @@ package final class HarnessClient {
         case deaf
     }
 
-    private final class Connection: HarnessWatcher {
+    private final class Connection: PollWatcher {
         unowned let client: HarnessClient
         let node: Int
         let descriptor: FileDescriptorBox
@@ -47,7 +48,7 @@ package final class HarnessClient {
 
     /// Its index among the clients of a chaos history; -1 if it is in none.
     package let number: Int
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let addresses: [ResolvedAddress]
     /// Connections to a node, at most.
     private let limit: Int
@@ -60,7 +61,7 @@ package final class HarnessClient {
     private var faults: [[Fault]]
     private var buffer = [UInt8](repeating: 0, count: 64 * 1024)
 
-    package init(_ loop: HarnessLoop, number: Int = -1, addresses: [ResolvedAddress], limit: Int) {
+    package init(_ loop: PollLoop, number: Int = -1, addresses: [ResolvedAddress], limit: Int) {
         self.loop = loop
         self.number = number
         self.addresses = addresses

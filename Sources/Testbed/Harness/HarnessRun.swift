@@ -1,9 +1,10 @@
 package import Client
 import FoundationEssentials
+package import Relays
 
-/// A run that drives a `HarnessLoop` until it finishes, fails or is interrupted.
+/// A run that drives a `PollLoop` until it finishes, fails or is interrupted.
 package protocol HarnessRun: AnyObject {
-    var loop: HarnessLoop { get }
+    var loop: PollLoop { get }
     /// Checks signals and nodes, and returns the error that ends the run, if any.
     func check() -> (any Error)?
 }

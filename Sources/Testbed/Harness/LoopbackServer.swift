@@ -1,9 +1,10 @@
 import Glibc
 package import HTTP
 package import Reactor
+package import Relays
 
 /// An HTTP server on a free loopback port, on the harness's event loop.
-package final class LoopbackServer: HarnessWatcher {
+package final class LoopbackServer: PollWatcher {
     package enum Reply {
         /// `status` has the code and its reason phrase.
         case respond(status: String, json: String = "")
@@ -11,7 +12,7 @@ package final class LoopbackServer: HarnessWatcher {
         case reset
     }
 
-    private final class Connection: HarnessWatcher {
+    private final class Connection: PollWatcher {
         weak var server: LoopbackServer?
         let descriptor: FileDescriptorBox
         var token: UInt64?
@@ -24,7 +25,7 @@ package final class LoopbackServer: HarnessWatcher {
         func isReady(_ event: Poller.Event) { server?.read(self) }
     }
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let listener: Listener
     private var buffer = [UInt8](repeating: 0, count: 64 * 1024)
     /// Gets each request, and may reply later; a reply to a client that has left is dropped.
@@ -34,7 +35,7 @@ package final class LoopbackServer: HarnessWatcher {
     /// Delays each reply of `handle`.
     package var delayMilliseconds = 0
 
-    package init(_ loop: HarnessLoop) throws(SystemError) {
+    package init(_ loop: PollLoop) throws(SystemError) {
         self.loop = loop
         listener = try Listener(on: HostPort(host: "127.0.0.1", port: 0))
         _ = loop.watch(listener.descriptor, .read, self)

@@ -5,6 +5,7 @@ import ConfigurationIO
 import FoundationEssentials
 package import Providers
 package import Reactor
+package import Relays
 
 /// A cluster of real node processes on loopback, with a relay for each direction between two nodes.
 ///
@@ -30,7 +31,7 @@ package final class RelayedCluster {
 
     /// Has the binary write the cluster's files, and opens the relays; starts no node.
     package init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         directory: String,
         count: Int,
         binary: String,
@@ -95,7 +96,7 @@ package final class RelayedCluster {
     }
 
     /// Lets a partition cut the nodes' probes too; call it before `configure`.
-    package func relayProbes(_ loop: HarnessLoop) throws(SystemError) {
+    package func relayProbes(_ loop: PollLoop) throws(SystemError) {
         for link in relays {
             let port = loopback(Int(members[link.to - 1].origin?.port ?? 0))
             probeRelays.append(try Relay(loop: loop, from: link.from, to: link.to, target: port))
@@ -187,7 +188,7 @@ package final class RelayedCluster {
         )
     }
 
-    package func relay(from: Int, to slot: Int, _ loop: HarnessLoop) throws(CommandFailure) -> Relay
+    package func relay(from: Int, to slot: Int, _ loop: PollLoop) throws(CommandFailure) -> Relay
     {
         let target = loopback(Int(SocketAddress(members[slot - 1].peer)?.port ?? 0))
         do { return try Relay(loop: loop, from: from, to: slot, target: target) } catch {
@@ -198,7 +199,7 @@ package final class RelayedCluster {
     /// Starts a node that waits to be added.
     ///
     /// It reaches the members through relays; they reach it directly.
-    package func startExtraNode(_ number: Int, _ loop: HarnessLoop) throws(CommandFailure)
+    package func startExtraNode(_ number: Int, _ loop: PollLoop) throws(CommandFailure)
         -> ClusterFile.Node
     {
         let port = try freeExtraPort()

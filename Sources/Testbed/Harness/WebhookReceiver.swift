@@ -4,6 +4,7 @@ import Client
 import Digest
 import HTTP
 package import Reactor
+package import Relays
 
 /// A webhook endpoint on loopback that records every request and fails some on purpose.
 package final class WebhookReceiver {
@@ -24,7 +25,7 @@ package final class WebhookReceiver {
     package var isFlaky = true
     package var received: (ObservedDelivery) -> Void = { _ in }
 
-    package init(_ loop: HarnessLoop, seed: UInt64) throws(SystemError) {
+    package init(_ loop: PollLoop, seed: UInt64) throws(SystemError) {
         server = try LoopbackServer(loop)
         random = RandomStream(seed: seed, stream: "webhook")
         server.handle = { [weak self] request, reply in reply(self?.receive(request) ?? .close) }

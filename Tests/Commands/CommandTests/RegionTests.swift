@@ -1,5 +1,6 @@
 import Benchmarks
 import Client
+import Relays
 import Replica
 import Testing
 

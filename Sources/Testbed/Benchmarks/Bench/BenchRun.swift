@@ -4,6 +4,7 @@ import Configuration
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// One run: what is needed first, the warm-up, the measurement, and the reading back.
 struct BenchRun {

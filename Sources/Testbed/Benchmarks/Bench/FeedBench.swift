@@ -5,12 +5,13 @@ import Configuration
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// Measures how soon a waiting reader gets an outcome, and how fast the feed can be read.
 final class FeedBench: HarnessRun {
     private static let timeoutSeconds = 12
 
-    let loop: HarnessLoop
+    let loop: PollLoop
     private let file: ClusterFile
     private let addresses: [ResolvedAddress]
     private let requests: HarnessRequests
@@ -25,7 +26,7 @@ final class FeedBench: HarnessRun {
         addresses = try origins.map { try ResolvedAddress.find($0.address) }
         requests = try HarnessRequests(file)
         workload = try BenchWorkload(file, name: "feed")
-        loop = try HarnessLoop()
+        loop = try PollLoop()
     }
 
     func check() -> (any Error)? { loop.nextSignal().map { _ in CommandFailure(.no, "stopped") } }

@@ -4,6 +4,7 @@ import FoundationEssentials
 import Glibc
 import Harness
 import Reactor
+import Relays
 
 /// `verdict compare`: runs one insert-if-absent job against Verdict, PostgreSQL and etcd.
 package enum CompareCommand {
@@ -41,7 +42,7 @@ package enum CompareCommand {
         // /tmp is often in memory.
         unsafe setenv("TMPDIR", "/var/tmp", 0)
         do {
-            let signals = try HarnessLoop()
+            let signals = try PollLoop()
             let directory = try RunDirectory(arguments)
             defer { directory.finish(keeping: arguments.has("--keep")) }
             let report = try run(settings, in: directory.path, signals, arguments)
@@ -56,7 +57,7 @@ package enum CompareCommand {
     private static func run(
         _ settings: CompareSettings,
         in directory: String,
-        _ signals: HarnessLoop,
+        _ signals: PollLoop,
         _ arguments: Arguments
     ) throws -> CompareReport {
         let kind = try CompareProcesses(directory, signals).run(["stat", "-fc%T", directory])

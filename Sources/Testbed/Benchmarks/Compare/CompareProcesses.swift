@@ -6,17 +6,18 @@ import Glibc
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// The processes and the directory of one measurement.
 final class CompareProcesses {
     let directory: String
-    private let signals: HarnessLoop
+    private let signals: PollLoop
     private var running: [(process: SupervisedProcess, name: String, stop: Int32)] = []
     private var servers: Set<pid_t> = []
 
     static let interrupted = CommandFailure(.no, "interrupted; the comparison has no result")
 
-    init(_ directory: String, _ signals: HarnessLoop) {
+    init(_ directory: String, _ signals: PollLoop) {
         self.directory = directory
         self.signals = signals
     }

@@ -2,6 +2,7 @@ import CLI
 import Client
 import Harness
 import Reactor
+import Relays
 
 /// Three nodes of a Verdict binary, under the load of `verdict bench`.
 final class VerdictTarget: CompareTarget {

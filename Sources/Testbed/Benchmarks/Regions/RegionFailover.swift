@@ -1,5 +1,6 @@
 import Client
 import CLI
+import Relays
 
 /// What the loss of the leader's region cost the others.
 package struct RegionFailover: Sendable {

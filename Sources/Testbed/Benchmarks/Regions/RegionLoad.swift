@@ -2,6 +2,7 @@ import Client
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// The platforms of all regions: each opens attempts at the node of its region, decides them there
 /// and repeats the deciding callbacks.
@@ -25,7 +26,7 @@ final class RegionLoad {
     /// The configuration line that the workload needs.
     static let flows = #"flows: { login: { kind: "code", digits: 6, tries: 3 } },"#
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private var workload: BenchWorkload
     private let clients: [HarnessClient]
     /// Between two attempts of a region, in nanoseconds.
@@ -51,7 +52,7 @@ final class RegionLoad {
     ///
     /// - Throws: if the cluster has nothing to sign with.
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ file: ClusterFile,
         addresses: [ResolvedAddress],
         regions: [String],

@@ -1,6 +1,7 @@
 import CLI
 import Glibc
 import Harness
+import Relays
 
 /// How the leader's region is lost.
 package enum RegionLoss: String, CaseIterable, Sendable {

@@ -1,4 +1,5 @@
 import Chaos
+import Relays
 
 extension RegionReport {
     /// One page that needs nothing from elsewhere.

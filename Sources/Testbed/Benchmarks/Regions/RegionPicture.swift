@@ -1,5 +1,6 @@
 import Chaos
 import Glibc
+import Relays
 
 /// The regions and the ways between them, and what a decision takes in each, as one picture.
 struct RegionPicture {

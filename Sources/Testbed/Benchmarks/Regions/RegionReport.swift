@@ -1,5 +1,6 @@
 import CLI
 package import Client
+package import Relays
 import Replica
 
 /// Latencies of one kind of request, summed up; nanoseconds.

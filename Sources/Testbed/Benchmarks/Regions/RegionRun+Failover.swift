@@ -1,6 +1,7 @@
 import CLI
 import Client
 import Harness
+import Relays
 import Replica
 
 extension RegionRun {

@@ -3,6 +3,7 @@ import Client
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 extension RegionRun {
     private static let callsPerRound = 3

@@ -3,6 +3,7 @@ import Client
 import Digest
 import Harness
 import Reactor
+import Relays
 import Replica
 
 /// One run across regions: for each way of working a cluster of its own, its leader in place, loaded
@@ -29,7 +30,7 @@ final class RegionRun: HarnessRun {
     }
 
     let settings: Settings
-    let loop: HarnessLoop
+    let loop: PollLoop
     private var current: RelayedCluster?
     private var failure: (any Error)?
     /// The nodes whose end is part of the run.
@@ -38,7 +39,7 @@ final class RegionRun: HarnessRun {
     init(_ settings: Settings) throws(CommandFailure) {
         self.settings = settings
         do throws(SystemError) {
-            loop = try HarnessLoop()
+            loop = try PollLoop()
         } catch {
             throw CommandFailure(.no, "\(error)")
         }

@@ -3,6 +3,7 @@ import Client
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// A backend in each region that asks its nearest node for dials, and the story of each.
 final class CallLoad {
@@ -11,7 +12,7 @@ final class CallLoad {
     /// After this long a backend repeats its open at the next node.
     private static let timeout: UInt64 = 3_000_000_000
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let matrix: RegionMatrix
     private let requests: HarnessRequests
     private let client: HarnessClient
@@ -21,7 +22,7 @@ final class CallLoad {
     private(set) var stories: [CallStory] = []
 
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ nodes: RelayedCluster,
         _ matrix: RegionMatrix,
         _ services: RegionServices

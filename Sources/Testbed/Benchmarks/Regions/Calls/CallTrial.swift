@@ -1,6 +1,7 @@
 import CLI
 import Client
 import Harness
+import Relays
 
 /// Loses the leader's region under dialled calls, with a new cluster for each kind of loss.
 struct CallTrial {

@@ -5,6 +5,7 @@ import Client
 import HTTP
 import Harness
 import Reactor
+import Relays
 
 /// The carriers, the checker and the webhook receiver of a run, which each node reaches by its own route.
 final class RegionServices {
@@ -31,7 +32,7 @@ final class RegionServices {
     /// Each leads from a node to a service's port.
     private var routes: [Relay] = []
 
-    init(_ loop: HarnessLoop, nodes: [Int], hasRoutes: Bool = true) throws(SystemError) {
+    init(_ loop: PollLoop, nodes: [Int], hasRoutes: Bool = true) throws(SystemError) {
         self.nodes = nodes
         carriers = try ChaosCarriers(loop, seed: 0)
         receiver = try WebhookReceiver(loop, seed: 0)
@@ -51,7 +52,7 @@ final class RegionServices {
     }
 
     /// Services with a response time and the highest limits, and without routes, which cost processor time.
-    convenience init(_ loop: HarnessLoop, nodes: [Int], forCapacityWith milliseconds: Int)
+    convenience init(_ loop: PollLoop, nodes: [Int], forCapacityWith milliseconds: Int)
         throws(SystemError)
     {
         try self.init(loop, nodes: nodes, hasRoutes: false)

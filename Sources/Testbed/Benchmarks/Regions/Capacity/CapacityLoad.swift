@@ -2,6 +2,7 @@ import Chaos
 import Client
 import HTTP
 import Harness
+import Relays
 
 /// Opens dialled attempts in all regions in an open loop, and times what the services see of each.
 final class CapacityLoad {
@@ -9,7 +10,7 @@ final class CapacityLoad {
     /// Each waiting request takes one; further requests queue in the client, and that time counts.
     private static let connectionsPerNode = 3000
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let requests: CapacityRequests
     private let client: HarnessClient
     private let platform: CapacityPlatform
@@ -20,7 +21,7 @@ final class CapacityLoad {
     private(set) var calls: [TimedCall] = []
 
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ cluster: RelayedCluster,
         _ matrix: RegionMatrix,
         _ services: RegionServices,

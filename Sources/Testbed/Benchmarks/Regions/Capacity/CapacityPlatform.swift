@@ -2,6 +2,7 @@ import CallPlayback
 import Client
 import HTTP
 import Harness
+import Relays
 
 /// Plays the calls of `PlainPlatform` and `HonestCaller` on the event loop, with short pauses and no fallback URL.
 final class CapacityPlatform {
@@ -19,11 +20,11 @@ final class CapacityPlatform {
     /// Ends a call that is kept on hold.
     private static let maxDocuments = 12
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let client: HarnessClient
     private let requests: CapacityRequests
 
-    init(_ loop: HarnessLoop, _ client: HarnessClient, _ requests: CapacityRequests) {
+    init(_ loop: PollLoop, _ client: HarnessClient, _ requests: CapacityRequests) {
         (self.loop, self.client, self.requests) = (loop, client, requests)
     }
 

@@ -1,4 +1,5 @@
 import Client
+import Relays
 
 /// The result of `verdict regions --capacity`; its members are those of `--json`.
 struct CapacityReport: Encodable {

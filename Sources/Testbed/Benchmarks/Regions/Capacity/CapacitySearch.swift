@@ -1,6 +1,7 @@
 import CLI
 import Client
 import Harness
+import Relays
 
 /// Finds the highest rate that a cluster sustains: doubles the rate until a step fails, then bisects.
 final class CapacitySearch {

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import Relays
 
 /// How busy the processor was during a step, in percent of all cores.
 package struct ProcessorUse: Encodable {

@@ -1,4 +1,5 @@
 import Harness
+import Relays
 
 /// One call of the capacity benchmark; its times are milliseconds on the harness's loop.
 package final class TimedCall {
@@ -84,6 +85,6 @@ package final class TimedCall {
     }
 }
 
-extension HarnessLoop {
+extension PollLoop {
     var milliseconds: Int { Int(now / 1_000_000) }
 }

@@ -1,12 +1,12 @@
 package import Reactor
 
-/// Something that waits for its descriptor in a `HarnessLoop`.
-protocol HarnessWatcher: AnyObject {
+/// Something that waits for its descriptor in a `PollLoop`.
+package protocol PollWatcher: AnyObject {
     func isReady(_ event: Poller.Event)
 }
 
-/// One thread for all of a run: load, relays, faults and timers.
-package final class HarnessLoop {
+/// An event loop on one thread, for relays and for the load, faults and timers of a test run.
+package final class PollLoop {
     private struct Timer {
         var at: UInt64
         var number: UInt64
@@ -17,14 +17,14 @@ package final class HarnessLoop {
     private let signals: SignalSource
     private var events: [Poller.Event] = []
     /// Who waits, by token; a token is never used twice.
-    private var watchers: [UInt64: any HarnessWatcher] = [:]
+    private var watchers: [UInt64: any PollWatcher] = [:]
     private var nextToken: UInt64 = 1
     /// A binary heap by time, then by number.
     private var timers: [Timer] = []
     private var nextTimer: UInt64 = 0
-    let start = Clock.monotonic()
+    package let start = Clock.monotonic()
     /// What this process cannot go on without.
-    private(set) var failure: SystemError?
+    package private(set) var failure: SystemError?
 
     /// Also takes over SIGINT and SIGTERM, and raises the descriptor limit.
     package init() throws(SystemError) {
@@ -43,10 +43,10 @@ package final class HarnessLoop {
     // MARK: Descriptors
 
     /// - Returns: the token to change or end it with.
-    func watch(
+    package func watch(
         _ descriptor: borrowing FileDescriptor,
         _ interest: Poller.Interest,
-        _ watcher: any HarnessWatcher
+        _ watcher: any PollWatcher
     ) -> UInt64 {
         let token = nextToken
         nextToken += 1
@@ -59,7 +59,7 @@ package final class HarnessLoop {
         return token
     }
 
-    func change(
+    package func change(
         _ token: UInt64,
         _ descriptor: borrowing FileDescriptor,
         _ interest: Poller.Interest
@@ -71,7 +71,7 @@ package final class HarnessLoop {
         }
     }
 
-    func unwatch(_ token: UInt64, _ descriptor: borrowing FileDescriptor) {
+    package func unwatch(_ token: UInt64, _ descriptor: borrowing FileDescriptor) {
         if watchers.removeValue(forKey: token) != nil { poller.remove(descriptor) }
     }
 

@@ -7,11 +7,11 @@ package import Reactor
 /// What a node has to say to a peer goes over its own connection, and each node is configured to
 /// reach each peer through a relay of the pair; so a relay carries one direction. A cut is silence:
 /// nothing is read, nothing is written, and no end of a connection is passed on.
-package final class Relay: HarnessWatcher {
+package final class Relay: PollWatcher {
     package let from: Int
     package let to: Int
     package let port: UInt16
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let listener: Listener
     private let target: ResolvedAddress
     private var token: UInt64?
@@ -27,7 +27,7 @@ package final class Relay: HarnessWatcher {
     package var bytesPerSecond: Int?
 
     /// Listens at a port that the kernel picks; `target` is the peer's own.
-    package init(loop: HarnessLoop, from: Int, to: Int, target: HostPort) throws(SystemError) {
+    package init(loop: PollLoop, from: Int, to: Int, target: HostPort) throws(SystemError) {
         self.loop = loop
         self.from = from
         self.to = to
@@ -81,7 +81,7 @@ package final class Relay: HarnessWatcher {
     package func setDelay(milliseconds: Int) { delay = UInt64(milliseconds) * 1_000_000 }
     package func setDelay(nanoseconds: UInt64) { delay = nanoseconds }
 
-    func isReady(_ event: Poller.Event) {
+    package func isReady(_ event: Poller.Event) {
         while case .connection(let accepted) = listener.accept() {
             if isRefusing { continue }
             do throws(SystemError) {
@@ -104,7 +104,7 @@ package final class Relay: HarnessWatcher {
 /// A node's connection to a relay and the relay's to the peer.
 final class RelayedConnection {
     /// One end, and what waits to be written to it.
-    private final class Side: HarnessWatcher {
+    private final class Side: PollWatcher {
         let descriptor: FileDescriptorBox
         unowned let connection: RelayedConnection
         var token: UInt64?
@@ -131,7 +131,7 @@ final class RelayedConnection {
         func isReady(_ event: Poller.Event) { connection.isReady(self, event) }
     }
 
-    private let loop: HarnessLoop
+    private let loop: PollLoop
     private let relay: Relay
     // Both are made with this value, and do not outlive it.
     private var node: Side?
@@ -143,7 +143,7 @@ final class RelayedConnection {
     private static let window = 4 << 20
 
     init(
-        _ loop: HarnessLoop,
+        _ loop: PollLoop,
         _ relay: Relay,
         _ node: FileDescriptorBox,
         _ peer: FileDescriptorBox
