@@ -61,13 +61,6 @@ struct OrdinaryDayTests {
         let replay =
             "Replay with DAY_SEED=\(seed) DAY_RUNS=1\(idles ? " DAY_IDLE_SEED=\(seed)" : "")."
         let story = try day.violations + [replay] + day.events + day.warningsInLogs()
-        let record: () -> Void = { Issue.record("\(story.joined(separator: "\n"))") }
-        guard seed == 21, day.violations.allSatisfy({ $0.contains("has not repaired log-") }) else {
-            return record()
-        }
-        // To finish: make the node replace or drop that segment, and delete this exception.
-        withKnownIssue("after a snapshot, a corrupt first segment of the log is never repaired") {
-            record()
-        }
+        Issue.record("\(story.joined(separator: "\n"))")
     }
 }

@@ -196,6 +196,55 @@ struct SealedTests {
         _ = try opened.journal.finish(on: &disk)
     }
 
+    /// The disk of a node that has only voted, and then installs a snapshot.
+    private func afterSnapshot() throws -> (CrashDisk, LogCheckpoint) {
+        let (_, model) = try longLog()
+        var disk = CrashDisk()
+        var journal = try LogJournal.recover(from: &disk, configuration: configuration()) { _ in }
+            .takeJournal()
+        journal.append(ModelLog().write(1, term: 1, from: 1, sizes: [], commit: 0))
+        _ = try journal.finish(on: &disk)
+        var snapshot = model.checkpoint(at: model.hardState.commitIndex.number)
+        snapshot.isFetched = true
+        var opened = try open(&disk, after: snapshot)
+        opened.journal.append(
+            model.write(
+                1,
+                term: model.hardState.currentTerm.number,
+                from: snapshot.last.index.number + 1,
+                sizes: [100],
+                commit: snapshot.last.index.number
+            )
+        )
+        _ = try opened.journal.finish(on: &disk)
+        snapshot.isFetched = false
+        return (disk, snapshot)
+    }
+
+    @Test(
+        "sets a corrupt segment aside once nothing is missing in its place",
+        arguments: [false, true]
+    )
+    func corruptWithoutGap(isFoundAtStart: Bool) throws {
+        var (disk, snapshot) = try afterSnapshot()
+        let file = "log-0000000000000001.seg"
+        if isFoundAtStart { disk.flip(file, at: 30) }
+        var opened = try open(&disk, after: snapshot, salt: 5)
+        if !isFoundAtStart {
+            disk.flip(file, at: 30)
+            let isSealed = opened.journal.foundDamage(in: file)
+            try #require(isSealed)
+        }
+        // While the entries before the snapshot may still come, their repair replaces the file.
+        _ = try opened.journal.finish(on: &disk)
+        #expect(disk.list().contains(file))
+        opened.journal.giveUp(before: snapshot.last.index.next, keptFrom: .zero)
+        _ = try opened.journal.finish(on: &disk)
+        #expect(disk.list().count { $0.hasSuffix(file) && $0.hasPrefix("damaged-") } == 1)
+        let again = try open(&disk, after: snapshot, salt: 6)
+        #expect(again.found.damage.isEmpty && !again.found.log.hardState.isRepairing)
+    }
+
     @Test("keeps in mind what is still to be fetched, when segments before it go for their age")
     func retentionBeforeHole() throws {
         let (whole, model) = try longLog(truncating: false)

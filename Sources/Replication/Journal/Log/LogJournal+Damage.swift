@@ -19,6 +19,32 @@ extension LogJournal {
         return true
     }
 
+    /// Sets aside a corrupt segment in whose place no entry is missing, since no repair will ever replace it.
+    ///
+    /// Such a segment held only terms and votes, or entries that have expired on all nodes.
+    mutating func setAsideUnneededSegment() -> DiskBatch? {
+        guard !rebuilding.ruins.isEmpty, rebuilding.segment == nil,
+            let sequence = rebuilding.ruins.keys.filter({ !positions.isHole(before: $0) }).min()
+        else { return nil }
+        let operations = operationsToSetAside(sequence) + [.syncDirectory]
+        rebuilding.ruins[sequence] = nil
+        rebuilding.lost.remove(sequence)
+        return housekeeping(.setsAsideSegment, operations)
+    }
+
+    /// Keeps a corrupt segment under another name for diagnosis, and removes its index.
+    func operationsToSetAside(_ sequence: UInt64) -> [DiskOperation] {
+        let file = SegmentName.file(sequence)
+        var operations: [DiskOperation] = []
+        if !rebuilding.lost.contains(sequence) {
+            operations.append(.rename(from: file, to: "damaged-\(batchCount)-\(file)"))
+        }
+        if rebuilding.ruins[sequence] == true {
+            operations.append(.remove(file: SegmentName.index(sequence)))
+        }
+        return operations
+    }
+
     /// Bears in mind that a segment is damaged which cannot be made again yet.
     ///
     /// Where it is the newest one the log goes on in the next before its time: else nobody could mend it until it is full,

@@ -13,8 +13,9 @@ extension LogJournal {
             return housekeeping(.index(segment.sequence), operations)
         }
         guard pending.isEmpty else { return nil }
-        // This makes room, and needs none.
+        // These make room, or at least need none.
         if let batch = removeOutdated() { return batch }
+        if let batch = setAsideUnneededSegment() { return batch }
         // Nor does the removal of what was given up for lack of room.
         if !keepingHouseWaits || rebuilding.leftover != nil, let operations = rebuildBatch() {
             return housekeeping(.rebuilds, operations)

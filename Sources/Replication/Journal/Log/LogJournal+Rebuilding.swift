@@ -358,15 +358,7 @@ extension LogJournal {
                 operations.append(.remove(file: SegmentName.index(empty)))
             }
         }
-        for ruin in ruins {
-            let file = SegmentName.file(ruin)
-            if !rebuilding.lost.contains(ruin) {
-                operations.append(.rename(from: file, to: "damaged-\(batchCount)-\(file)"))
-            }
-            if rebuilding.ruins[ruin] == true {
-                operations.append(.remove(file: SegmentName.index(ruin)))
-            }
-        }
+        for ruin in ruins { operations += operationsToSetAside(ruin) }
         if let at = segments.firstIndex(where: { $0.sequence == sequence }) {
             if let through = breakEnd(at) { breaks.isMadeAgain(through: through) }
             if segments[at].isIndexed {

@@ -93,6 +93,7 @@ package struct LogJournal: ~Copyable {
         /// Through that with this sequence number.
         case removesSegments(through: UInt64)
         case rebuilds
+        case setsAsideSegment
         case renewsPromise
     }
 
@@ -373,7 +374,7 @@ package struct LogJournal: ~Copyable {
         case .rebuilds:
             rebuilt()
             return durableWrite
-        case .renewsPromise: return durableWrite
+        case .renewsPromise, .setsAsideSegment: return durableWrite
         }
         for step in done.steps {
             switch step {
