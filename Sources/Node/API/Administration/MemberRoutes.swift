@@ -128,9 +128,8 @@ struct MemberRoutes {
             guard member.node != node else {
                 return MembersBody.Row(member: member, status: replica.status)
             }
-            let peer = replica.peerStates.first { $0.node == member.node }
-            let isReachable = peer.map { replica.isReachable($0, at: now) } ?? false
-            return MembersBody.Row(member: member, status: isReachable ? peer?.status : nil)
+            let peer = replica.peerStates.first { $0.node == member.node && $0.isCurrent(at: now) }
+            return MembersBody.Row(member: member, status: peer?.status)
         }
         let body = MembersBody(
             index: membership.index,

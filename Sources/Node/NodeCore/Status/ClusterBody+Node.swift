@@ -115,8 +115,7 @@ extension ClusterBody {
             }
             let state = replica.peerStates.first { $0.node == peer.node }
             let isReachable = state.map { replica.isReachable($0, at: now) } ?? false
-            // A peer begins each link with its status and its release. Until then, what is known may be of any age.
-            let current = isReachable && state?.release != nil ? state : nil
+            let current = state?.isCurrent(at: now) == true ? state : nil
             var node = ClusterBody.Node(
                 node: peer.node.number,
                 region: peer.region,

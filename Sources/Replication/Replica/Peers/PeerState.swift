@@ -103,6 +103,11 @@ package struct PeerState: Hashable, Sendable {
         return lastHeardAt.advanced(by: PeerState.reachableWithin) > now
     }
 
+    /// Whether `status` and `vitals` describe the present.
+    ///
+    /// A peer begins each link with its status and its release. Until then, what is known may be of any age.
+    package func isCurrent(at now: Instant) -> Bool { release != nil && isReachable(at: now) }
+
     /// A leaving node may have queued callbacks, so a short loss of its link must not count as its death.
     func mayStillDrain(at now: Instant) -> Bool {
         departure == .draining && lastHeardAt.map { $0.advanced(by: .seconds(10)) > now } == true
