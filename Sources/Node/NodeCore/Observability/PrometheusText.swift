@@ -122,12 +122,16 @@ package struct PrometheusText {
     /// All samples of one histogram, whose bounds and sum are given in nanoseconds.
     mutating func sample(_ labels: Labels, buckets: [(bound: UInt64?, count: UInt64)], sum: UInt64)
     {
+        // Buckets are most of the page, so their common start is written once and then copied.
+        beginSample("_bucket", labels, closing: false)
+        bytes.append(contentsOf: (labels.isEmpty ? "{le=\"" : ",le=\"").utf8)
+        let start = Array(bytes[sampleStart...])
+        bytes.removeLast(start.count)
         var total: UInt64 = 0
         for (bound, count) in buckets {
             total += count
-            beginSample("_bucket", labels, closing: false)
-            bytes.append(contentsOf: (labels.isEmpty ? "{" : ",").utf8)
-            bytes.append(contentsOf: "le=\"".utf8)
+            sampleStart = bytes.count
+            bytes.append(contentsOf: start)
             if let bound {
                 appendSeconds(bound)
             } else {
@@ -144,7 +148,8 @@ package struct PrometheusText {
 
     private mutating func endSample(_ value: UInt64) {
         let value = continued(value)
-        bytes.append(contentsOf: "\(value)\n".utf8)
+        bytes.append(contentsOf: String(value).utf8)
+        bytes.append(UInt8(ascii: "\n"))
     }
 
     private mutating func endSample(nanoseconds: UInt64) {

@@ -27,6 +27,8 @@ final class VirtualPrometheus {
     private let start: Double
     /// Those that a critical alert may read; promtool is slow with all.
     private let metricNames: Set<Substring>
+    /// Whether a series has one of those names; every scrape repeats the same series.
+    private var readSeries: [String: Bool] = [:]
     /// By node and scrape: the samples that are not 0, or `nil` if the node was down.
     private var scrapes: [Int: [[String: String]?]] = [:]
 
@@ -52,9 +54,7 @@ final class VirtualPrometheus {
         guard let node = cluster.nodes[number], node.isListening, let page = node.get("/metrics")
         else { return nil }
         var samples = Dictionary(
-            uniqueKeysWithValues: nonzeroSamples(in: page.body).filter {
-                metricNames.contains($0.series.prefix { $0 != "{" })
-            }
+            uniqueKeysWithValues: nonzeroSamples(in: page.body).filter { isRead($0.series) }
         )
         // The clock of promtool begins at 0, with the first scrape.
         let startedAt =
@@ -67,6 +67,13 @@ final class VirtualPrometheus {
             criticalFindings.insert(series.part(after: #"code=""#, before: "\"") ?? series)
         }
         return samples
+    }
+
+    private func isRead(_ series: String) -> Bool {
+        if let known = readSeries[series] { return known }
+        let isRead = metricNames.contains(series.prefix { $0 != "{" })
+        readSeries[series] = isRead
+        return isRead
     }
 
     /// Sorted by their start.
