@@ -411,6 +411,8 @@ def main() -> None:
         drawn = 'drawn: { kind: "approve", drawn_digits: 3 },'
         guided = 'guided: { kind: "code", full_prompt: true, agent_key: "0", agent_url: "https://bank.example/agent" },'
         cluster.configure({"login: {": helped + full + drawn + guided + " login: {"})
+        # A dialplan reports the hang-up, and its attempt must still be open when the call is checked.
+        cluster.configure({'{ kind: "code",': '{ kind: "code", grace: 600,'})
         cluster.start(*NODES)
         os.environ.update(VERDICT_NODES=",".join(origins(cluster)), VERDICT_TOKEN=TOKEN, VERDICT_CA=str(cluster.ca))
         recipes: list[Recipe] = [connect, genesys, studio, cvp, *start_dialplans(cluster)]
@@ -422,7 +424,6 @@ def main() -> None:
             for call in list(endings(cluster, recipe)):
                 call.check()
 
-        # No recipe waits for another's slow calls, because an attempt stays open only briefly after a hang-up.
         with ThreadPoolExecutor(len(recipes)) as pool:
             list(pool.map(check_endings, recipes))
 
