@@ -105,6 +105,8 @@ extension RaftNode {
                 into: &actions
             )
             resetElectionDeadline(at: now)
+            // A sole voter has no rival whose election it could disturb.
+            if membership.quorum == 1 { electionDeadline = now }
         }
         finish(at: now, into: &actions)
     }

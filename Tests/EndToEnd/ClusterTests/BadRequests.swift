@@ -133,7 +133,7 @@ struct BadRequests {
             open("a wrong type", #"{"expires_in":true}"#, "expires_in"),
             open("a fraction", #"{"expires_in":60.5}"#, "expires_in"),
             open("a number that is too large", #"{"expires_in":1e99}"#, "expires_in"),
-            open("an expiry out of range", #"{"expires_in":9}"#, "expires_in"),
+            open("an expiry out of range", #"{"expires_in":0}"#, "expires_in"),
             open("an unknown flow", #"{"flow":"nothing"}"#, "flow"),
             open("letters for digits", #"{"challenge":{"digits":"48a913"}}"#, "challenge.digits"),
             open("no tries", #"{"challenge":{"digits":"1","max_tries":0}}"#, "challenge.max_tries"),

@@ -77,6 +77,16 @@ extension VirtualCluster {
 
 @Suite("a cluster is founded once")
 struct FoundingTests {
+    @Test("a single node waits only for peers that could stop it, and for no election timeout")
+    func soleVoter() throws {
+        let cluster = try VirtualCluster(nodes: 1, timers: "")
+        try cluster.start(1)
+        cluster.replicas.run(for: .seconds(1))
+        #expect(cluster.nodes[1]?.readiness.status == 503)
+        cluster.replicas.run(for: .milliseconds(350))
+        #expect(cluster.nodes[1]?.readiness.status == 200)
+    }
+
     @Test("with automatic, nodes found their cluster, and a bootstrap changes nothing")
     func automatic() throws {
         try withCluster { cluster in

@@ -63,7 +63,7 @@ package struct BodyReader {
             throw .invalid(field: "subject", "must have at most 256 bytes")
         }
         if let seconds = body.expiresIn, !BodyLimits.expirySeconds.contains(seconds) {
-            throw .invalid(field: "expires_in", "must be from 10 to 86400 seconds")
+            throw .invalid(field: "expires_in", "must be from 1 to 86400 seconds")
         }
         if let tries = body.challenge?.maxTries, !BodyLimits.maxTries.contains(tries) {
             throw .invalid(field: "challenge.max_tries", "must be from 1 to 10")

@@ -33,7 +33,7 @@ struct OpenBody {
             )
         }
         subject = try object.string("subject")
-        expiresIn = try object.integer("expires_in", expected: "whole seconds, from 10 to 86400")
+        expiresIn = try object.integer("expires_in", expected: "whole seconds, from 1 to 86400")
         challenge = try object.object("challenge", members: ["digits", "generate", "max_tries"])
             .map(Challenge.init)
         targets = try object.object("targets", members: Targets.names)

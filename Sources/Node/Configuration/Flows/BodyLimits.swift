@@ -4,7 +4,7 @@ package enum BodyLimits {
     package static let urlLength = 2048
     package static let digitCount = 1...32
     package static let maxTries: ClosedRange<UInt8> = 1...10
-    package static let expirySeconds: ClosedRange<UInt32> = 10...86_400
+    package static let expirySeconds: ClosedRange<UInt32> = 1...86_400
     package static let channelLength = 32
     package static let variableCount = 16
     package static let variableLength = 256

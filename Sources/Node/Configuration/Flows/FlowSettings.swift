@@ -126,7 +126,7 @@ extension FlowSettings {
         flow.digits = fields.integer("digits", 1...16, default: flow.digits)
         flow.tries = fields.integer("tries", 1...10, default: flow.tries)
         flow.grace = fields.integer("grace", 0...3600, default: flow.grace)
-        flow.expiresIn = fields.integer("expires_in", 10...86_400, default: flow.expiresIn)
+        flow.expiresIn = fields.integer("expires_in", 1...86_400, default: flow.expiresIn)
         flow.wait = fields.integer("wait", 1...60, default: flow.wait)
         flow.hasProof = fields.flag("proof", default: false)
         flow.call = readCallSettings(fields, kind: flow.kind)

@@ -81,7 +81,7 @@ struct OpenBodyTests {
             (#"{"flows": "login"}"#, "flows"), (#"{"flow": 7}"#, "flow"),
             (#"{"flow": "other"}"#, "flow"), (#"{"subject": ["x"]}"#, "subject"),
             (#"{"subject": "\#(String(repeating: "x", count: 257))"}"#, "subject"),
-            (#"{"expires_in": 9}"#, "expires_in"), (#"{"expires_in": 86401}"#, "expires_in"),
+            (#"{"expires_in": 0}"#, "expires_in"), (#"{"expires_in": 86401}"#, "expires_in"),
             (#"{"expires_in": -1}"#, "expires_in"), (#"{"expires_in": 60.5}"#, "expires_in"),
             (#"{"expires_in": 1e99}"#, "expires_in"), (#"{"expires_in": "60s"}"#, "expires_in"),
             (#"{"challenge": "482913"}"#, "challenge"),
