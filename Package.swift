@@ -324,7 +324,7 @@ let testbed: [Target] = [
         in: .testbed,
         [
             "Harness", "CLI", "CallPlayback", "Client", "Chaos", "Verification", "Digest", "HTTP",
-            "Providers", "Reactor", "Pseudorandom", "Relays",
+            "Providers", "Reactor", "Pseudorandom", "Relays", "Configuration", "ConfigurationIO",
         ],
         flags: unoptimized
     ),

@@ -119,6 +119,34 @@ start_node() {
     done
 }
 
+# Prints the process of a helper, relay or chaos; status 1 if it does not run.
+helper_of() {
+    [ -e "$directory/$1.lock" ] && "$verdict" local helper "$1" --dir "$directory"
+}
+
+# Starts the relay of a cluster with regions, like a node. Status 1 if there was nothing to start.
+start_relay() {
+    if ! grep -q '"relays"' "$directory/cluster.json" || helper_of relay >/dev/null; then return 1; fi
+    setsid nohup "$verdict" local relay --dir "$directory" >"$directory/relay.log" 2>&1 </dev/null &
+    local pid=$!
+    until helper_of relay >/dev/null; do
+        kill -0 "$pid" 2>/dev/null || fail "the relay did not start:"$'\n'"$(tail -n 5 "$directory/relay.log")"
+        sleep 0.02
+    done
+}
+
+# Stops a helper, by force after 10 seconds. Status 1 if it was not running.
+stop_helper() {
+    local pid
+    pid=$(helper_of "$1") || return 1
+    kill -TERM "$pid" 2>/dev/null && kill -CONT "$pid" 2>/dev/null || true
+    for _ in {1..200}; do
+        helper_of "$1" >/dev/null || return 0
+        sleep 0.05
+    done
+    kill -KILL "$pid" 2>/dev/null || true
+}
+
 # Waits until a node responds, or shows the end of its log and fails.
 await_start() {
     if "$verdict" local wait --dir "$directory" --node "$1" --alive --timeout 60; then return; fi

@@ -14,7 +14,7 @@ blocks() {
     sed -n '/^## Test your flows in CI$/,$p' "$page" |
         awk -v fence='```'"$1" '/^```/ { inside = $0 == fence; next } inside'
 }
-blocks json5 >flows.json5
+blocks json5 >settings.json5
 blocks sh | sed -E "s/(--base-port) [0-9]+/\1 $port/; s/:8301/:$((port + 1))/" >page.sh
 PATH=$work:$PATH timeout 180 bash page.sh >page.log
 

@@ -39,10 +39,18 @@ class Verdict:
         # The node that answered last is asked first.
         self.node = nodes[0]
 
-    def send(self, method: str, path: str, body: object = None, *, within: float = 8, per_try: float = 3) -> Any:
-        """Returns the first JSON response. Verdict's requests are idempotent, so any of them may be repeated."""
+    def send(
+        self, method: str, path: str, body: object = None, *, key: str = "", within: float = 8, per_try: float = 3
+    ) -> Any:
+        """Returns the first JSON response. Verdict's requests are idempotent, so any of them may be repeated.
+
+        `key` is the request's idempotency key, if it needs one. The tries end after `within` seconds.
+        """
         deadline, node = time.monotonic() + within, self.node
+        first = node
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
+        if key:
+            headers["Idempotency-Key"] = key
         data = None if body is None else json.dumps(body).encode()
         failure, may_have_applied = "no time left", False
         while (left := deadline - time.monotonic()) > 0:
@@ -61,7 +69,8 @@ class Verdict:
                 may_have_applied |= not isinstance(getattr(error, "reason", None), ConnectionRefusedError)
                 failure = f"{node}: {error}"
             node = self.after(node)
-            time.sleep(0.05)
+            # Nodes without a majority refuse at once, so pause longer once all have failed.
+            time.sleep(min(0.5, left / 10) if node == first else 0.05)
         raise Unavailable(failure)
 
     def cancel(self, attempt: str, opening: dict[str, Any]) -> Any:

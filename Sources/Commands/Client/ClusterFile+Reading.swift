@@ -13,6 +13,7 @@ extension ClusterFile {
         joining = try file.optional("joining").map(Node.init(reading:))
         phone = try file.optional("phone").map(TrialCarrier.init(reading:))
         checker = try file.optional("checker").map(TrialChecker.init(reading:))
+        relays = try file.optional("relays").map(RelayPlan.init(reading:))
     }
 }
 
@@ -81,5 +82,22 @@ extension TrialChecker {
     fileprivate init(reading value: ClusterFileValue) throws(ConfigurationError) {
         url = try value.required("url").string()
         secret = try value.required("secret").string()
+    }
+}
+
+extension RelayPlan {
+    fileprivate init(reading value: ClusterFileValue) throws(ConfigurationError) {
+        matrix = try value.required("matrix").string()
+        links = try value.required("links").items().map { link throws(ConfigurationError) in
+            Link(
+                from: Int(try link.required("from").number()),
+                to: Int(try link.required("to").number()),
+                peer: Int(try link.required("peer").number()),
+                http: Int(try link.required("http").number())
+            )
+        }
+        cut = try value.required("cut").items().map { node throws(ConfigurationError) in
+            Int(try node.number())
+        }
     }
 }

@@ -75,6 +75,8 @@ package struct ClusterFile: Encodable, Sendable {
     package var phone: TrialCarrier?
     /// Only a local cluster that was made with `--checker` has one.
     package var checker: TrialChecker?
+    /// Only a local cluster that was made with `--regions` has them.
+    package var relays: RelayPlan?
     /// The authority of the nodes' HTTPS certificates, relative to the file's own directory; else the system's are used.
     package var ca: String?
     /// Made from `ca` by `load`.
@@ -88,7 +90,7 @@ package struct ClusterFile: Encodable, Sendable {
     }
 
     private enum CodingKeys: CodingKey {
-        case nodes, joining, tokens, providers, phone, checker, ca
+        case nodes, joining, tokens, providers, phone, checker, relays, ca
     }
 
     /// The file of a command without `--cluster`.

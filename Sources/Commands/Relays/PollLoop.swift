@@ -26,9 +26,9 @@ package final class PollLoop {
     /// What this process cannot go on without.
     package private(set) var failure: SystemError?
 
-    /// Also takes over SIGINT and SIGTERM, and raises the descriptor limit.
-    package init() throws(SystemError) {
-        signals = try SignalSource([SignalSource.interrupt, SignalSource.terminate])
+    /// Also takes over SIGINT, SIGTERM and the signals in `more`, and raises the descriptor limit.
+    package init(alsoTaking more: [Int32] = []) throws(SystemError) {
+        signals = try SignalSource([SignalSource.interrupt, SignalSource.terminate] + more)
         _ = try DescriptorLimit.raise()
         poller = try Poller()
     }

@@ -26,14 +26,16 @@ package final class Relay: PollWatcher {
     /// Of each connection; `nil` is unlimited.
     package var bytesPerSecond: Int?
 
-    /// Listens at a port that the kernel picks; `target` is the peer's own.
-    package init(loop: PollLoop, from: Int, to: Int, target: HostPort) throws(SystemError) {
+    /// Listens at `port`, which the kernel picks by default; `target` is the peer's own address.
+    package init(loop: PollLoop, from: Int, to: Int, port: UInt16 = 0, target: HostPort)
+        throws(SystemError)
+    {
         self.loop = loop
         self.from = from
         self.to = to
         self.target = try ResolvedAddress.find(target)
-        listener = try Listener(on: HostPort(host: "127.0.0.1", port: 0))
-        port = listener.port
+        listener = try Listener(on: HostPort(host: "127.0.0.1", port: port))
+        self.port = listener.port
         token = loop.watch(listener.descriptor, .read, self)
     }
 

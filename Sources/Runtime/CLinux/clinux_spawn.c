@@ -15,7 +15,8 @@ static int redirect(int descriptor, const char *path, int flags) {
     return dup2(opened, descriptor) < 0 ? -1 : close(opened);
 }
 
-int clinux_spawn(char *const arguments[], char *const environment[], const char *output) {
+int clinux_spawn(char *const arguments[], char *const environment[], const char *output,
+                 int detaches) {
     pid_t parent = getpid();
     sigset_t none;
     sigemptyset(&none);
@@ -24,8 +25,10 @@ int clinux_spawn(char *const arguments[], char *const environment[], const char 
     pid_t child = vfork();
     if (child == 0) {
         // The parent may have died before prctl took effect.
-        if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent && setpgid(0, 0) == 0
-            && redirect(0, "/dev/null", O_RDONLY) == 0
+        int is_placed = detaches
+            ? setsid() >= 0
+            : prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent && setpgid(0, 0) == 0;
+        if (is_placed && redirect(0, "/dev/null", O_RDONLY) == 0
             && redirect(1, output, O_WRONLY | O_CREAT | O_APPEND) == 0 && dup2(1, 2) == 2
             && sigprocmask(SIG_SETMASK, &none, NULL) == 0)
             execvpe(arguments[0], arguments, environment);

@@ -10,13 +10,33 @@ package final class Listener {
     /// The port in use, which the kernel picked if 0 was asked for.
     package let port: UInt16
 
-    package init(on address: HostPort, isWideArea: Bool = false) throws(SystemError) {
+    /// With `isExclusive`, it fails also while closed connections still wait at the port.
+    package init(on address: HostPort, isWideArea: Bool = false, isExclusive: Bool = false)
+        throws(SystemError)
+    {
         guard let resolved = ResolvedAddress.numeric(address) else {
             throw SystemError("listen on \(address), which is not an IP address", code: EINVAL)
         }
         let opened = try resolved.openSocket()
         if isWideArea { Socket.tuneForWideArea(opened) }
         let number = opened.number
+        if !isExclusive { Listener.allowReuse(of: number) }
+        let bound = unsafe resolved.withPointer { unsafe bind(number, $0, $1) }
+        guard bound == 0 else {
+            let code = errno
+            let advice = " (no address of this host; behind NAT, listen on 0.0.0.0:\(address.port))"
+            throw SystemError("bind \(address)" + (code == EADDRNOTAVAIL ? advice : ""), code: code)
+        }
+        // Its own closed connections must not keep the next listener away.
+        if isExclusive { Listener.allowReuse(of: number) }
+        guard Glibc.listen(number, Int32(Listener.backlog)) == 0 else {
+            throw SystemError("listen \(address)", code: errno)
+        }
+        port = Listener.boundPort(number)
+        descriptor = opened
+    }
+
+    private static func allowReuse(of number: Int32) {
         var on: Int32 = 1
         _ = unsafe setsockopt(
             number,
@@ -25,17 +45,6 @@ package final class Listener {
             &on,
             socklen_t(MemoryLayout<Int32>.size)
         )
-        let bound = unsafe resolved.withPointer { unsafe bind(number, $0, $1) }
-        guard bound == 0 else {
-            let code = errno
-            let advice = " (no address of this host; behind NAT, listen on 0.0.0.0:\(address.port))"
-            throw SystemError("bind \(address)" + (code == EADDRNOTAVAIL ? advice : ""), code: code)
-        }
-        guard Glibc.listen(number, Int32(Listener.backlog)) == 0 else {
-            throw SystemError("listen \(address)", code: errno)
-        }
-        port = Listener.boundPort(number)
-        descriptor = opened
     }
 
     private static func boundPort(_ number: Int32) -> UInt16 {

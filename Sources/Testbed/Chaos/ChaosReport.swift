@@ -124,15 +124,7 @@ package struct ChaosReport: Sendable {
         text += "(bound \(facts.recoveryBound / 1_000_000_000) s)\n"
         for note in notes { text += "note: \(note)\n" }
         text += "\n"
-        for check in judgement.checks {
-            let pad = String(repeating: " ", count: max(1, 32 - check.name.count))
-            text += "  \(check.holds ? "ok  " : "FAIL")  \(check.name)\(pad)\(check.judged) judged"
-            text += check.holds ? "\n" : ", \(check.violations) violations\n"
-            for example in check.examples.prefix(5) { text += "          \(example)\n" }
-        }
-        let (all, failed) = (judgement.checks.count, judgement.checks.count { !$0.holds })
-        return text + "\n"
-            + (failed == 0 ? "All \(all) checks passed." : "\(failed) of \(all) checks failed.")
+        return text + judgement.text
     }
 
     /// Seconds with two decimals.

@@ -59,6 +59,30 @@ package struct Judgement: Sendable {
     package var holds: Bool { checks.allSatisfy(\.holds) }
     package var violations: Int { checks.reduce(0) { $0 + $1.violations } }
 
+    /// A line for each check, and the verdict.
+    package var text: String {
+        var text = ""
+        for check in checks {
+            let pad = String(repeating: " ", count: max(1, 32 - check.name.count))
+            text += "  \(check.holds ? "ok  " : "FAIL")  \(check.name)\(pad)\(check.judged) judged"
+            text += check.holds ? "\n" : ", \(check.violations) violations\n"
+            for example in check.examples.prefix(5) { text += "          \(example)\n" }
+        }
+        let (all, failed) = (checks.count, checks.count { !$0.holds })
+        return text + "\n"
+            + (failed == 0 ? "All \(all) checks passed." : "\(failed) of \(all) checks failed.")
+    }
+
+    /// Judges a run against a user's cluster, whose requests it does not know.
+    ///
+    /// `feeds` are the nodes' feeds, in the order in which they were read. `recovery` has the result of the wait for all nodes.
+    package init(feeds: [NodeFeed], recovery: Check, _ facts: RunFacts) {
+        checks = [
+            recovery, Check.nodesStayUp(facts), Check.equalFeeds(feeds),
+            Check.eachAttemptOnce(feeds),
+        ]
+    }
+
     /// - Parameters:
     ///   - history: what clients saw.
     ///   - views: for each attempt, what the nodes said of it in the end.

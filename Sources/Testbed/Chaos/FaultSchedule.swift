@@ -119,7 +119,16 @@ package struct FaultSchedule: Hashable, Sendable {
     ///
     /// `diskNode` is the one whose disk can be made full, since it has one of its own. Its files are the ones that are damaged, too: what is
     /// not repaired yet on more than a minority of the nodes could be lost.
-    package init(seed: UInt64, seconds: Int, nodes: Int, diskNode: Int, kinds: Set<FaultKind>) {
+    ///
+    /// `scale` gives a fault's milliseconds from those that were drawn.
+    package init(
+        seed: UInt64,
+        seconds: Int,
+        nodes: Int,
+        diskNode: Int,
+        kinds: Set<FaultKind>,
+        scale: (Int) -> Int = { $0 }
+    ) {
         var random = RandomStream(seed: seed, stream: "faults")
         var replacements = RandomStream(seed: seed, stream: "replacements")
         var faults: [PlannedFault] = []
@@ -143,7 +152,7 @@ package struct FaultSchedule: Hashable, Sendable {
                 number: faults.count + 1,
                 kind: kind,
                 at: at,
-                duration: FaultSchedule.duration(of: kind, isShort, &random),
+                duration: scale(FaultSchedule.duration(of: kind, isShort, &random)),
                 aimsAtLeader: kind == .killLeader || kind.isBesideKill
                     || random.chance(percent: 40),
                 node: random.below(nodes),

@@ -21,6 +21,11 @@ package enum ChaosCommand {
             Ctrl-C ends the faults early and checks the history so far. A second Ctrl-C or SIGTERM stops at
             once. All processes, mounts and files are removed; the files are kept after a violation.
 
+            With --local, it breaks your running local cluster instead, and sends no load. It draws kills,
+            pauses and, if the cluster has regions, cuts. Then it checks that all nodes recover and have the
+            same feed. The cluster is left healed and running, also after Ctrl-C. --data then names its
+            directory (default .verdict), and the options for the load and the reports do not apply.
+
             Faults:
               processes  kill, kill-leader, kill-two, kill-all, pause, rolling-restart, members
               network    isolate, one-way, cut-pair, reset-links, slow-link, cut-platform, lose-answers
@@ -29,6 +34,7 @@ package enum ChaosCommand {
               for 15 s   lasting-slow-disk, slow-disk-kill, thin-link, thin-link-kill
             """,
         options: [
+            .init(name: "--local", help: "break the running local cluster, without load"),
             .init(name: "--seconds", value: "S", help: "duration of load and faults (default 60)"),
             .init(
                 name: "--seed",
@@ -65,6 +71,7 @@ package enum ChaosCommand {
             .init(name: "--faults-source", value: "FILE", help: "the path of cluster/faults.c"),
         ] + RunDirectory.options
     ) { arguments throws(CommandFailure) in
+        if arguments.has("--local") { return try runLocally(arguments) }
         var settings = try settings(arguments)
         let directory = try RunDirectory(arguments)
         settings.directory = directory.path
@@ -86,6 +93,29 @@ package enum ChaosCommand {
             throw CommandFailure(.no, "stopped; nothing was checked")
         } catch {
             isKept = true
+            throw CommandFailure(wrapping: error)
+        }
+    }
+
+    private static func runLocally(_ arguments: Arguments) throws(CommandFailure) -> ExitStatus {
+        if let other = arguments.words(except: LocalChaosRun.options).first {
+            throw arguments.failure("\(other) does not apply to --local, which sends no load")
+        }
+        let settings = try settings(arguments)
+        let run = try LocalChaosRun(
+            directory: try arguments.path("--data") ?? "\(currentDirectory())/.verdict",
+            settings,
+            kinds: arguments.has("--faults") ? Array(settings.kinds) : nil
+        )
+        do {
+            let judgement = try run.result()
+            Terminal.print(judgement.text)
+            if judgement.holds { return .done }
+            Terminal.error("to repeat the faults: \(settings.command)")
+            return .no
+        } catch is ChaosRun.Aborted {
+            throw CommandFailure(.no, "stopped; the faults have ended, and nothing was checked")
+        } catch {
             throw CommandFailure(wrapping: error)
         }
     }

@@ -8,21 +8,19 @@ import Reactor
 import Relays
 
 /// Brings about the faults of a schedule, and ends them.
-final class ChaosFaults {
+final class ChaosFaults: FaultTimeline.Injector {
     private let loop: PollLoop
     private let nodes: ChaosNodes
     private let load: ChaosLoad
     private let monitor: ClusterMonitor
     let members: ChaosMembers
     private var random: RandomStream
-    private(set) var injected: [InjectedFault] = []
-    /// Those that are under way, with what ends each.
-    private var active: [(fault: PlannedFault, began: UInt64, nodes: [Int], heal: () -> Void)] = []
+    let timeline: FaultTimeline
     private var failure: CommandFailure?
     /// Milliseconds by which a clock was ahead at most.
     private(set) var largestLead = 0
     private(set) var notes: [String] = []
-    private var isOver = false
+    private var isOver: Bool { timeline.isOver }
 
     init(
         _ loop: PollLoop,
@@ -37,35 +35,14 @@ final class ChaosFaults {
         self.load = load
         self.monitor = monitor
         self.members = members
+        timeline = FaultTimeline(loop, nodeCount: nodes.count)
         random = RandomStream(seed: seed, stream: "injection")
     }
 
-    /// What is under way, in words.
-    var names: [String] { active.map { "\($0.fault.number) \($0.fault.kind.rawValue)" } }
+    var leader: Int? { monitor.leader }
     func takeFailure() throws(CommandFailure) { if let failure { throw failure } }
 
-    /// Sees to it that those faults come that can be brought about here.
-    func plan(_ schedule: FaultSchedule, only numbers: Set<Int>, from start: UInt64) {
-        for fault in schedule.faults where numbers.contains(fault.number) {
-            loop.at(start + UInt64(fault.at) * 1_000_000) { [weak self] in self?.begin(fault) }
-        }
-    }
-
-    /// Ends all faults now; none begins any more.
-    func endAll() {
-        isOver = true
-        for fault in active.map(\.fault) { end(fault) }
-    }
-
-    private func begin(_ fault: PlannedFault) {
-        guard !isOver else { return }
-        guard !mustWait(fault) else {
-            return loop.after(milliseconds: 100) { [weak self] in self?.begin(fault) }
-        }
-        let leader = monitor.leader
-        let target = fault.aimsAtLeader ? leader ?? fault.node + 1 : fault.node + 1
-        var peer = fault.peer + 1
-        if peer == target { peer = target % nodes.count + 1 }
+    func inject(_ fault: PlannedFault, target: Int, peer: Int) -> FaultTimeline.Injection {
         var hit = [target]
         var heal: () -> Void = {}
         switch fault.kind {
@@ -137,15 +114,13 @@ final class ChaosFaults {
             hit = []
             heal = members.join()
         }
-        active.append((fault, loop.now, hit, heal))
-        if fault.kind != .rollingRestart {
-            loop.after(milliseconds: fault.duration) { [weak self] in self?.end(fault) }
-        }
+        return FaultTimeline.Injection(nodes: hit, heal: heal)
     }
 
-    private func mustWait(_ fault: PlannedFault) -> Bool {
+    func mustWait(_ fault: PlannedFault) -> Bool {
+        let active = timeline.active
         // Progress is owed only by a majority that has no other fault.
-        if active.contains(where: \.fault.kind.isLasting) { return true }
+        if active.contains(where: \.kind.isLasting) { return true }
         if fault.kind.isLasting {
             return !active.isEmpty || members.pending != nil || !monitor.allReady
         }
@@ -155,15 +130,6 @@ final class ChaosFaults {
         case .corrupt: members.isReplacing
         default: false
         }
-    }
-
-    private func end(_ fault: PlannedFault) {
-        guard let place = active.firstIndex(where: { $0.fault == fault }) else { return }
-        let one = active.remove(at: place)
-        one.heal()
-        injected.append(
-            InjectedFault(plan: fault, began: one.began, ended: loop.now, nodes: one.nodes)
-        )
     }
 
     /// Told to what comes later that its fault is over.
@@ -272,8 +238,8 @@ final class ChaosFaults {
 
     private func restart(from number: Int, left: Int) {
         guard left > 0, !isOver else {
-            if let fault = active.first(where: { $0.fault.kind == .rollingRestart })?.fault {
-                end(fault)
+            if let fault = timeline.active.first(where: { $0.kind == .rollingRestart }) {
+                timeline.end(fault)
             }
             return
         }

@@ -136,13 +136,13 @@ final class ChaosRun: HarnessRun {
         let possible = Set(faults.map(\.number))
         Terminal.error(schedule.text(of: possible, from: Int(loadBegan / 1_000_000)))
         let director = ChaosFaults(loop, nodes, load, monitor, members, seed: settings.seed)
-        director.plan(schedule, only: possible, from: loadBegan)
+        director.timeline.plan(faults, from: loadBegan, by: director)
         try chaos(load, director, monitor, until: loadBegan + seconds(settings.seconds))
         notes.append("exported \(evidence.count) evidence files during the faults")
         let end = try heal(load, dials, director, monitor)
         evidence.stop()
         let (sweep, settled) = try settle(load, dials, director, monitor, outcomes)
-        if director.injected.contains(where: { $0.plan.kind == .allClocks }) {
+        if director.timeline.injected.contains(where: { $0.plan.kind == .allClocks }) {
             progress.say("comparing a new proof with the true time")
             facts.proofProblem = try ProofProbe(self, requests.plain, addresses: addresses)
                 .problem(by: facts.healed + facts.recoveryBound)
@@ -216,13 +216,13 @@ final class ChaosRun: HarnessRun {
     ) throws -> UInt64 {
         isLoaded = false
         progress.say("all faults are over; waiting for recovery")
-        director.endAll()
+        director.timeline.endAll()
         receiver.isFlaky = false
         for node in nodes.nodes where node.downs == 0 { try nodes.start(node) }
         monitor.forget()
         let healed = loop.now
         facts.healed = healed
-        facts.faults = director.injected
+        facts.faults = director.timeline.injected
         facts.recoveryBound = seconds(settings.recovery)
         var decided: UInt64?
         load.decided = { sent, ended in
@@ -336,7 +336,7 @@ final class ChaosRun: HarnessRun {
                 connections: settings.connections
             ),
             series: RunSeries(history, end: end),
-            faults: director.injected.sorted { $0.began < $1.began },
+            faults: director.timeline.injected.sorted { $0.began < $1.began },
             sights: monitor.sights.filter { $0.at <= end },
             judgement: Judgement(
                 history,
@@ -389,7 +389,7 @@ final class ChaosRun: HarnessRun {
             p50 \(latency.quantile(0.5) / 1_000_000) ms  p99 \(latency.quantile(0.99) / 1_000_000) ms  \
             leader \(monitor.leader.map { String(nodes.cluster.number(in: $0)) } ?? "none") term \(monitor.term)  \
             waiting \(load.underWay)  violations \(load.liveViolations + nodes.unexpectedEnds.count)  \
-            \(director.names.joined(separator: ", "))
+            \(director.timeline.names.joined(separator: ", "))
             """
         )
         loop.after(milliseconds: 1000) { [weak self, weak load, weak director, weak monitor] in

@@ -1,5 +1,5 @@
 package import Chaos
-import Client
+package import Client
 import HTTP
 package import Relays
 
@@ -94,7 +94,7 @@ package final class FeedFollower {
 
 extension ObservedItem {
     /// A missing member gets a value that no outcome has, so the checks report it.
-    init(_ item: FeedPage.Item) {
+    package init(_ item: FeedPage.Item) {
         self.init(
             sequence: Int(clamping: item.sequence),
             attempt: item.attempt,

@@ -44,7 +44,7 @@ package final class LoopbackServer: PollWatcher {
     package var port: Int { Int(listener.port) }
     var origin: String { "http://127.0.0.1:\(port)" }
 
-    func isReady(_ event: Poller.Event) {
+    package func isReady(_ event: Poller.Event) {
         while case .connection(let accepted) = listener.accept() {
             let connection = Connection(self, FileDescriptorBox(accepted))
             connection.token = loop.watch(connection.descriptor.descriptor, .read, connection)

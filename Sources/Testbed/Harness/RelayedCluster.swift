@@ -76,14 +76,9 @@ package final class RelayedCluster {
 
     /// A base port below the ephemeral range whose HTTP and peer ports are all unused.
     package static func freeBasePort(nodes: Int) throws(CommandFailure) -> Int {
-        for _ in 0..<200 {
-            let base = Int.random(in: 1024...3000) * 10
-            let ports = (1...nodes).flatMap {
-                [base + $0, base + LocalCluster.peerPortOffset + $0]
-            }
-            if ports.allSatisfy({ (try? Listener(on: loopback($0))) != nil }) { return base }
-        }
-        throw CommandFailure(.no, "no ports are free")
+        try FreePorts.reserve(
+            offsets: (1...nodes).flatMap { [$0, LocalCluster.peerPortOffset + $0] }
+        )
     }
 
     /// The relays that carry a node's traffic, in both directions or in one.
@@ -188,8 +183,7 @@ package final class RelayedCluster {
         )
     }
 
-    package func relay(from: Int, to slot: Int, _ loop: PollLoop) throws(CommandFailure) -> Relay
-    {
+    package func relay(from: Int, to slot: Int, _ loop: PollLoop) throws(CommandFailure) -> Relay {
         let target = loopback(Int(SocketAddress(members[slot - 1].peer)?.port ?? 0))
         do { return try Relay(loop: loop, from: from, to: slot, target: target) } catch {
             throw CommandFailure(.no, "\(error)")

@@ -33,6 +33,85 @@ struct LocalClusterTests {
         func cluster() throws -> ClusterFile { try ClusterFile.load("\(path)/cluster.json") }
     }
 
+    @Test(
+        "the nodes of a cluster with regions list each other at their own relays, without a warning"
+    )
+    func regions() throws {
+        let directory = try TemporaryDirectory()
+        #expect(directory.local("init", "--regions", "--nodes", "4") == .usage)
+        #expect(directory.local("init", "--regions", "--base-port", "7100") == .done)
+        let file = try directory.cluster()
+        #expect(file.nodes.map(\.region) == ["virginia", "ireland", "singapore"])
+        #expect(file.relays?.links.count == 6)
+        let configuration = try NodeConfiguration.load("\(directory.path)/node-2.json5")
+        #expect(configuration.peers.map(\.address.port) == [8121, 8102, 8123])
+        #expect(configuration.peers.map(\.http.port) == [7121, 7102, 7123])
+        #expect(configuration.peers.map(\.publicOrigin?.text) == file.nodes.map(\.http))
+        #expect(try configuration.warnings(with: Secrets.load(for: configuration)).isEmpty)
+    }
+
+    @Test("clusters that pick their ports share none, although none of them runs yet")
+    func automaticPorts() throws {
+        // Without the reservation, so many draws would almost surely meet.
+        let bases = try (0..<300).map { _ in try FreePorts.reserve(offsets: [0, 1, 2]) }
+        #expect(Set(bases.flatMap { [$0, $0 + 1, $0 + 2] }).count == 900)
+    }
+
+    @Test(
+        "a file of settings replaces whole fields, however it is written",
+        arguments: [
+            "{flows: {own: {kind: 'confirm', expires_in: 1}}}",
+            "\u{feff}// Ours,\r\n{\r\n  flows: {own: {kind: 'confirm', expires_in: 1}} // last,\r\n}\r\n",
+            #"{"log": {"level": "debug"}, "flows": {"own": {"kind": "confirm", "expires_in": 1}},} /* } */"#,
+        ]
+    )
+    func ownSettings(text: String) throws {
+        let (directory, own) = (try TemporaryDirectory(), try TemporaryDirectory())
+        let (settings, secrets) = ("\(own.path)/settings.json5", "\(own.path)/secrets.json5")
+        try write(text, to: settings, mode: 0o644)
+        let client = "{clients: {ivr: {tokens: ['sixteen-or-more-bytes'], scopes: ['report']}}}"
+        try write(client, to: secrets, mode: 0o644)
+        let initialize = { directory.local("init", "--settings", settings, "--secrets", secrets) }
+        #expect(initialize() == .done)
+        for node in 1...3 {
+            let configuration = try NodeConfiguration.load("\(directory.path)/node-\(node).json5")
+            #expect(configuration.flows.map(\.name) == [FlowSettings.unnamed, "own"])
+            #expect(configuration.dialing != nil)
+            #expect(try Secrets.load(for: configuration).clients.contains { $0.name == "ivr" })
+        }
+        #expect(initialize() == .done)
+        try write("{flows: {}}", to: settings, mode: 0o644)
+        #expect(initialize() == .usage)
+    }
+
+    @Test(
+        "a mistake in such a file is named with its line, and nothing is written",
+        arguments: [
+            ("--settings", "{\n\n  flows: {a: {kind: 'cod'}}}", "own.json5:3: flows.a.kind"),
+            ("--settings", "{\n  peers: []}", "own.json5:2: peers: is set by the local cluster"),
+            ("--settings", "{log: {},\nlog: {}}", "own.json5:2: log: repeats a field of line 1"),
+            ("--settings", "flows: {}", "own.json5:1: "),
+            ("--settings", "{flow: {}}", "own.json5:1: flow: "),
+            (
+                "--settings", "{webhooks: {crm: {url: 'http://127.0.0.1:1/'}}}",
+                "--secrets FILE: webhooks.crm.secrets: is missing"
+            ),
+            ("--secrets", "{tokens: {}}", "own.json5:1: tokens: is set by the local cluster"),
+            ("--secrets", "{\nclients: {a: {tokens: ['x']}}}", "own.json5:2: clients.a."),
+        ]
+    )
+    func mistakes(option: String, text: String, message: String) throws {
+        let (directory, own) = (try TemporaryDirectory(), try TemporaryDirectory())
+        try write(text, to: "\(own.path)/own.json5", mode: 0o644)
+        let command = try #require(Commands.table.all.first { $0.name == "local init" })
+        let words = ["--dir", directory.path, option, "\(own.path)/own.json5"]
+        let failure = #expect(throws: CommandFailure.self) {
+            try command.run(Arguments(words[...], for: command))
+        }
+        #expect(failure?.message.contains(message) == true, "\(failure?.message ?? "")")
+        #expect(try directory.files == [])
+    }
+
     @Test("the files that are written are good, and belong together")
     func good() throws {
         let directory = try TemporaryDirectory()

@@ -39,7 +39,7 @@ struct ScriptTests {
     func present() throws {
         for name in [
             "up", "down", "kill", "start", "pause", "resume", "chaos", "regions", "demo", "add",
-            "remove", "pbx", "build", "tour",
+            "remove", "pbx", "build", "tour", "cut", "heal",
         ] {
             #expect(try ScriptTests.scripts().contains("cluster/\(name)"))
         }

@@ -29,7 +29,7 @@ class Reader:
         (directory / ".build/release/verdict").symlink_to(os.environ["VERDICT_BINARY"])
 
     def run(self, script: str) -> str:
-        command, environment = ["timeout", "120", "bash", "-euc", script], os.environ | {"no_proxy": "*"}
+        command, environment = ["timeout", "300", "bash", "-euc", script], os.environ | {"no_proxy": "*"}
         done = subprocess.run(command, cwd=self.directory, env=environment, capture_output=True, text=True)
         assert done.returncode == 0, (done.returncode, done.stdout, done.stderr)
         return done.stdout

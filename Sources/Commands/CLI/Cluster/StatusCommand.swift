@@ -53,6 +53,8 @@ package enum StatusCommand {
             Terminal.print(try JSON.text(summary))
         } else if stopping == nil {
             Terminal.print(summary.table)
+            let local = NodeFiles(besides: arguments.clusterPath, file).local
+            if let trouble = local.relayTrouble(of: file) { Terminal.print("note: \(trouble)") }
             Terminal.print("\n" + summary.conclusion(file: arguments.clusterPath))
         }
         guard let stopping else { return summary.status }

@@ -1,26 +1,15 @@
 import CallPlayback
-import Client
+package import Client
 import Configuration
 import Glibc
 import HTTP
 
 // The steps that bring a local cluster up.
 extension LocalCluster {
-    static let defaultNodes = 3
-    static let defaultBasePort = 8100
-
-    /// The values of `--nodes` and `--base-port`.
-    static func layout(_ arguments: Arguments) throws(CommandFailure) -> (count: Int?, port: Int?) {
-        (
-            try arguments.integer("--nodes", 1...maxNodes),
-            try arguments.integer("--base-port", 1...65_535 - peerPortOffset - maxNodes)
-        )
-    }
-
     /// Creates the cluster, or checks that the existing one matches the options.
     func createIfMissing(_ arguments: Arguments) throws(CommandFailure) {
-        let (count, port) = try LocalCluster.layout(arguments)
-        let backendPort = try arguments.integer("--backend", 1...65_535)
+        let (layout, overlays) = (try LocalLayout(arguments), try Overlays(arguments))
+        let (count, port) = (layout.requestedCount, layout.requestedPort)
         if ClusterFile.access(clusterFile) {
             let file = try load()
             let first = file.nodes[0].origin
@@ -42,7 +31,7 @@ extension LocalCluster {
                         + "(in a checkout, cluster/up --fresh --checker replaces it)"
                 )
             }
-            if let backendPort,
+            if let backendPort = layout.backendPort,
                 backend(of: file)?.serves(
                     CallURL(origin: "http://\(loopback(backendPort))", target: "/")
                 ) != true
@@ -53,15 +42,11 @@ extension LocalCluster {
                         + "directory (in a checkout, cluster/up --fresh --backend \(backendPort) replaces it)"
                 )
             }
+            guard layout.matrix == nil || file.relays != nil else { throw lacksRegions }
+            try overlays.requireMerged(into: self, node: file.nodes[0].node)
             return try completeCertificates(of: file)
         }
-        try create(
-            nodes: count ?? Self.defaultNodes,
-            basePort: port ?? Self.defaultBasePort,
-            servesHTTPS: arguments.has("--tls"),
-            hasChecker: arguments.has("--checker") || backendPort != nil,
-            backendPort: backendPort
-        )
+        try create(layout, overlays)
     }
 
     /// Changes a node's entry in `cluster.json`.
@@ -92,12 +77,12 @@ extension LocalCluster {
                 let missing = nodes.filter { process(of: $0) == nil }
                 if missing.isEmpty || end < .now && missing.allSatisfy({ $0.pid != nil }) { return }
             }
-            usleep(50_000)
+            usleep(20_000)
         }
     }
 
     /// Polls `probe` on each of `members` until all have responded with 200 or the wait is cancelled.
-    func wait(
+    package func wait(
         for members: [ClusterFile.Node],
         of file: ClusterFile,
         probe: Endpoint<Void>,
@@ -118,6 +103,7 @@ extension LocalCluster {
                     "node \(node.node) is not running; see \(data(of: node.node))/log"
                 )
             }
+            try requireRelay(of: file)
             for node in waiting {
                 do throws(HTTPClient.Failure) {
                     let reply = try file.send(probe, to: node, within: .seconds(1))
@@ -141,12 +127,13 @@ extension LocalCluster {
             if left.isEmpty { return }
             waiting = left
             guard ContinuousClock.now < deadline else {
+                reasons += relayTrouble(of: file).map { [$0] } ?? []
                 throw CommandFailure(
                     .no,
                     "not ready after \(seconds) s: \(reasons.joined(separator: "; "))"
                 )
             }
-            usleep(50_000)
+            usleep(20_000)
         }
     }
 

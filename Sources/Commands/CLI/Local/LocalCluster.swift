@@ -19,6 +19,7 @@ package struct LocalCluster {
     /// The path of a node's certificate and key, without `.pem` or `.key`.
     package func keyPairStem(of node: Int) -> String { "\(directory)/node-\(node)" }
     func data(of node: Int) -> String { "\(directory)/node-\(node)" }
+    package func log(of node: Int) -> String { "\(data(of: node))/log" }
 
     package static let maxNodes = 9
     /// Peers listen this far above HTTP.
@@ -48,33 +49,18 @@ package struct LocalCluster {
 
     /// Writes all files, with secrets drawn at random; the nodes always use TLS among themselves.
     ///
-    /// The nodes dial through `verdict phone` on the base port, which no node has. With
-    /// `hasChecker` the flow `pin` asks a checker on the port below the first peer's. With
-    /// `backendPort` calls may be redirected to that port on loopback.
-    func create(
-        nodes count: Int,
-        basePort: Int,
-        servesHTTPS: Bool,
-        hasChecker: Bool,
-        backendPort: Int?
-    ) throws(CommandFailure) {
+    /// The nodes dial through `verdict phone` on the base port, which no node has. With a checker,
+    /// the flow `pin` asks one on the port below the first peer's. With a backend, calls may be
+    /// redirected to its port on loopback.
+    func create(_ layout: LocalLayout, _ overlays: Overlays) throws(CommandFailure) {
+        let basePort = try layout.chooseBasePort()
+        let (hasChecker, backendPort) = (layout.hasChecker, layout.backendPort)
         let (secrets, trial) = (NewSecrets(), PlatformCredentials.trial())
         let phone = TrialCarrier(port: basePort)
         let checker = hasChecker ? TrialChecker(port: basePort + Self.peerPortOffset) : nil
         let name = "local-\(randomHex(bytes: 4))"
         let authority = try ClusterAuthority(creatingFor: name)
-        let scheme = servesHTTPS ? "https" : "http"
-        let nodes = (1...count).map { number in
-            ClusterFile.Node(
-                node: number,
-                region: LocalCluster.regions[number - 1],
-                http: "\(scheme)://127.0.0.1:\(basePort + number)",
-                public: "\(scheme)://127.0.0.1:\(basePort + number)",
-                peer: "127.0.0.1:\(basePort + LocalCluster.peerPortOffset + number)",
-                pid: nil,
-                data: "node-\(number)"
-            )
-        }
+        let (nodes, relays) = (layout.nodes(basePort: basePort), layout.relays(basePort: basePort))
         let backend = backendPort.map { "http://\(loopback($0))/" }
         let pin = TrialChecker.flow(agentURL: backend.map { "\($0)ivr/agent" })
         let mark = #"decimal_mark: ".", // amounts are written as 12.50, not 12,50"#
@@ -127,39 +113,45 @@ package struct LocalCluster {
         let client = backend.map { _ in
             #"  clients: { backend: { tokens: ["\#(randomHex(bytes: 16))"], scopes: ["open", "dial", "read"], flows: ["transfer", "pin"] } },"#
         }
-        try makeDirectory(directory)
-        // First, and never over another CA: the directory may belong to a real cluster.
-        try authority.files(in: directory).create()
-        try write(
-            secrets.document(
-                nodes: Array(1...count),
-                providers: trial.settings,
-                lines: [phone.secrets, checker?.secrets, client].compactMap(\.self)
-            ),
-            to: secretsFile,
-            mode: 0o600
+        let sampleSecrets = secrets.document(
+            nodes: nodes.map(\.node),
+            providers: trial.settings,
+            lines: [phone.secrets, checker?.secrets, client].compactMap(\.self)
         )
+        let secretsText = overlays.secrets?.merged(into: sampleSecrets) ?? sampleSecrets
+        let newSecrets = NewFile(path: secretsFile, text: secretsText, isSecret: true)
         let settings = [flows, checker?.settings, phone.settings].compactMap(\.self).joined(
             separator: "\n\n"
         )
-        for node in nodes {
-            try certify(node.node, by: authority)
-            try makeDirectory(data(of: node.node))
-            try configure(
+        let configurations = nodes.map { node in
+            let sample = Self.sampleConfiguration(
                 node,
-                of: nodes,
+                of: relays?.peers(nodes, seenBy: node.node) ?? nodes,
                 cluster: name,
                 settings: settings,
                 target: backend
             )
+            let text = overlays.settings?.merged(into: sample) ?? sample
+            return NewFile(path: configuration(of: node.node), text: text)
+        }
+        try overlays.check(configuration: configurations[0], secrets: newSecrets)
+
+        try makeDirectory(directory)
+        // First, and never over another CA: the directory may belong to a real cluster.
+        try authority.files(in: directory).create()
+        try ([newSecrets] + configurations).replace()
+        for node in nodes {
+            try certify(node.node, by: authority)
+            try makeDirectory(data(of: node.node))
         }
         var file = ClusterFile(
             nodes: nodes,
             tokens: secrets.tokens,
-            providers: trial.credentials,
-            ca: servesHTTPS ? "ca.pem" : nil
+            // The nodes would refuse the sample's signatures.
+            providers: overlays.secrets?.has("providers") == true ? nil : trial.credentials,
+            ca: layout.servesHTTPS ? "ca.pem" : nil
         )
-        (file.phone, file.checker) = (phone, checker)
+        (file.phone, file.checker, file.relays) = (phone, checker, relays)
         try save(file)
     }
 
@@ -210,7 +202,7 @@ package struct LocalCluster {
     }
 
     /// The node's process, if it runs; a number that another program has got since is not it.
-    func process(of node: ClusterFile.Node) -> Int32? {
+    package func process(of node: ClusterFile.Node) -> Int32? {
         guard let pid = node.pid, pid > 1 else { return nil }
         let words = commandLine(of: pid)
         let expected = ["serve", "--config", configuration(of: node.node)]
@@ -228,20 +220,20 @@ package struct LocalCluster {
         return "[\n\(lines.joined(separator: "\n"))\n  ]"
     }
 
-    /// Writes a node's configuration file; `settings` are its last lines and define the flows.
-    private func configure(
+    /// The text of a node's configuration file; `settings` are its last lines and define the flows.
+    private static func sampleConfiguration(
         _ node: ClusterFile.Node,
         of nodes: [ClusterFile.Node],
         cluster: String,
         settings: String,
         target: String?
-    ) throws(CommandFailure) {
+    ) -> String {
         let keyPair = #"certificate: "node-\#(node.node).pem", key: "node-\#(node.node).key""#
         let https = node.origin?.isSecure == true ? "\n  tls: { \(keyPair) }," : ""
         // A single node has only its log to repair its state from.
         let log = nodes.count > 1 ? "\n  state: { log_days: 7 }," : ""
         let targets = ["https://bank.example/", target].compactMap { $0.map { "\"\($0)\"" } }
-        let text = """
+        return """
             // Node \(node.node) of a cluster on one machine, written by verdict.
             {
               cluster: "\(cluster)",
@@ -262,7 +254,6 @@ package struct LocalCluster {
             }
 
             """
-        try write(text, to: configuration(of: node.node), mode: 0o644)
     }
 }
 

@@ -4,10 +4,10 @@ import Client
 package enum LocalCommands {
     package static let all = [
         LocalUpCommand.command, initialize, prepare, nodes, process, setProcess, waitFor, token,
-        welcome,
+        RegionCommands.cut, RegionCommands.heal, RegionCommands.relay, helper, welcome,
     ]
 
-    private static let directory = Command.Option(
+    static let directory = Command.Option(
         name: "--dir",
         value: "DIR",
         help: "the cluster's directory (default .verdict)"
@@ -21,8 +21,11 @@ package enum LocalCommands {
         .init(
             name: "--base-port",
             value: "P",
-            help: "verdict phone on P, HTTP on P+1…, peers on P+1001… (default 8100)"
+            help: "verdict phone on P, HTTP on P+1…, peers on P+1001… (default 8100), or auto"
         ),
+        .init(name: "--regions", help: "delay the links between 3 or 5 nodes as real regions do"),
+        .init(name: "--settings", value: "FILE", help: "JSON5 whose fields replace the sample's"),
+        .init(name: "--secrets", value: "FILE", help: "the same for the secrets file"),
         .init(name: "--tls", help: "serve HTTPS, with certificates from DIR/ca.pem"),
         .init(name: "--checker", help: "add the flow pin, whose digits a checker on P+1000 judges"),
         .init(
@@ -38,6 +41,9 @@ package enum LocalCommands {
         details: """
             Writes cluster.json, secrets.json5, a CA, and a configuration and a certificate for each node. An
             existing cluster is left unchanged. Exits 2 if it differs from the one requested.
+
+            With --base-port auto, cluster.json has the free ports that were picked. Each top-level field of
+            --settings and --secrets, such as flows or clients, replaces the whole field of the sample.
             """,
         options: creationOptions
     ) { arguments throws(CommandFailure) in
@@ -86,6 +92,24 @@ package enum LocalCommands {
         let cluster = try LocalCluster(arguments)
         let member = try cluster.load().node(try number(arguments))
         guard let pid = cluster.process(of: member) else { return .no }
+        Terminal.print("\(pid)")
+        return .done
+    }
+
+    private static let helper = Command(
+        name: "local helper",
+        operands: ["NAME"],
+        summary: "print the process ID of a local cluster's relay or chaos run",
+        details:
+            "NAME is relay or chaos. Prints nothing and exits 1 if that process is not running.",
+        options: [directory],
+        isForScripts: true
+    ) { arguments throws(CommandFailure) in
+        let cluster = try LocalCluster(arguments)
+        guard let helper = HelperProcess(rawValue: arguments.operands[0]) else {
+            throw arguments.failure("NAME must be relay or chaos")
+        }
+        guard let pid = helper.pid(in: cluster) else { return .no }
         Terminal.print("\(pid)")
         return .done
     }

@@ -14,6 +14,8 @@ final class LocalSupervisor {
     private let signals: SignalSource
     /// By node number, until their exit has been reported.
     private var children: [Int: SupervisedProcess] = [:]
+    /// The process between the nodes of a cluster with regions, until its exit has been reported.
+    private var relay: SupervisedProcess?
     private var hasSignal = false
 
     /// How the user ran this program, for the commands that it suggests.
@@ -37,6 +39,7 @@ final class LocalSupervisor {
 
     func run() throws(CommandFailure) -> ExitStatus {
         do throws(CommandFailure) {
+            if file.relays != nil { try startRelay() }
             for node in file.nodes { try start(node) }
             try awaitReadiness()
             if !isInterrupted() {
@@ -58,7 +61,20 @@ final class LocalSupervisor {
                     """
                 )
             }
-            if runningProcesses.isEmpty, children.isEmpty {
+            if let status = relay?.isRunning == false ? relay?.status : nil {
+                relay = nil
+                Terminal.print(
+                    """
+                    The relay \(describe(status)), so the nodes cannot reach each other. To restart it:
+                      \(verdict) local relay --dir \(cluster.directory.shellQuoted)
+                    """
+                )
+            }
+            // A chaos run restarts the nodes that it has killed.
+            if runningProcesses.isEmpty, children.isEmpty,
+                HelperProcess.chaos.pid(in: cluster) == nil
+            {
+                stop(.relay)
                 Terminal.print("All nodes have exited.")
                 return lastExitFailed ? .no : .done
             }
@@ -74,7 +90,24 @@ final class LocalSupervisor {
         return hasSignal
     }
 
-    private func log(of node: Int) -> String { "\(cluster.data(of: node))/log" }
+    private func log(of node: Int) -> String { cluster.log(of: node) }
+
+    private func startRelay() throws(CommandFailure) {
+        let child = try SupervisedProcess(
+            [binary, "local", "relay", "--dir", cluster.directory],
+            output: cluster.relayLog
+        )
+        relay = child
+        while HelperProcess.relay.pid(in: cluster) == nil, !isInterrupted() {
+            guard child.isRunning else {
+                throw CommandFailure(
+                    .no,
+                    "the relay exited at startup; \(cluster.relayLog) ends with:\n\(tail(of: cluster.relayLog))"
+                )
+            }
+            usleep(2000)
+        }
+    }
 
     private func start(_ node: ClusterFile.Node) throws(CommandFailure) {
         try makeDirectory(cluster.data(of: node.node))
@@ -110,9 +143,10 @@ final class LocalSupervisor {
                 if let node = file.nodes.first(where: { cluster.process(of: $0) == nil })?.node {
                     throw CommandFailure(
                         .no,
-                        "node \(node) exited at startup; \(log(of: node)) ends with:\n\(logTail(of: node))"
+                        "node \(node) exited at startup; \(log(of: node)) ends with:\n\(tail(of: log(of: node)))"
                     )
                 }
+                try cluster.requireRelay(of: file)
                 if error.message != reported {
                     Terminal.error("verdict: still waiting: \(error.message)")
                 }
@@ -121,8 +155,8 @@ final class LocalSupervisor {
         }
     }
 
-    private func logTail(of node: Int) -> String {
-        let data = FileManager.default.contents(atPath: log(of: node)) ?? Data()
+    private func tail(of log: String) -> String {
+        let data = FileManager.default.contents(atPath: log) ?? Data()
         return String(bounded: data.suffix(4000))
             .split(separator: "\n").suffix(5).joined(separator: "\n")
     }
@@ -146,6 +180,9 @@ final class LocalSupervisor {
 
     /// Stops all nodes, by force after `stopSeconds`; fails unless each child exits with status 0.
     private func stop() -> ExitStatus {
+        // A chaos run would restart the nodes, and the nodes need the relay to stop gracefully.
+        stop(.chaos)
+        defer { stop(.relay) }
         _ = collectExits()
         for pid in runningProcesses {
             kill(pid, SIGTERM)
@@ -167,6 +204,16 @@ final class LocalSupervisor {
             Terminal.error("verdict: node \(node) \(describe(status)); see \(log(of: node))")
         }
         return failed.isEmpty ? .done : .no
+    }
+
+    /// Also stops a helper that another command has started.
+    private func stop(_ helper: HelperProcess) {
+        guard let pid = helper.pid(in: cluster) else { return }
+        kill(pid, SIGTERM)
+        kill(pid, SIGCONT)
+        let deadline = ContinuousClock.now + .seconds(Self.stopSeconds)
+        while helper.pid(in: cluster) == pid, ContinuousClock.now < deadline { usleep(20_000) }
+        if helper.pid(in: cluster) == pid { kill(pid, SIGKILL) }
     }
 
     private func describe(_ status: Int32) -> String {

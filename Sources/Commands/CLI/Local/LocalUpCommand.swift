@@ -16,39 +16,33 @@ package enum LocalUpCommand {
             """,
         options: LocalCommands.creationOptions
     ) { arguments throws(CommandFailure) in
-        let layout = try LocalCluster.layout(arguments)
-        // A node is recognised by the path in its command line, which the scripts resolve too.
-        let cluster = LocalCluster(
-            directory: try resolve(creating: LocalCluster(arguments).directory)
-        )
+        let layout = try LocalLayout(arguments)
+        let cluster = try LocalCluster(resolving: create(LocalCluster(arguments).directory))
         let lock = try lock(cluster.directory)
         defer { close(lock) }
 
         // Checked first: another cluster on these ports would answer for this one's nodes.
         if ClusterFile.access(cluster.clusterFile) {
             try requireStopped(cluster)
-        } else {
-            let base = layout.port ?? LocalCluster.defaultBasePort
-            for node in 1...(layout.count ?? LocalCluster.defaultNodes) {
-                for port in [base + node, base + LocalCluster.peerPortOffset + node] {
-                    try requireFree(
-                        HostPort(host: "127.0.0.1", port: UInt16(port)),
-                        advice: "choose other ports with --base-port"
-                    )
-                }
+        } else if let base = layout.fixedBasePort {
+            for offset in layout.offsets {
+                try requireFree(
+                    loopback(base + offset),
+                    advice: "choose other ports with --base-port, which also takes auto"
+                )
             }
         }
         try cluster.createIfMissing(arguments)
         return try LocalSupervisor(cluster, binary: try resolve(ChildProcess.ownProgram)).run()
     }
 
-    private static func resolve(creating directory: String) throws(CommandFailure) -> String {
+    private static func create(_ directory: String) throws(CommandFailure) -> String {
         do throws(SystemError) {
             try DataDirectory.make(directory)
         } catch {
             throw CommandFailure(.no, "\(error)")
         }
-        return try resolve(directory)
+        return directory
     }
 
     private static func resolve(_ path: String) throws(CommandFailure) -> String {
@@ -77,6 +71,12 @@ package enum LocalUpCommand {
         "stop it, or create another cluster with --dir and --base-port"
 
     private static func requireStopped(_ cluster: LocalCluster) throws(CommandFailure) {
+        if let pid = HelperProcess.relay.pid(in: cluster) {
+            throw CommandFailure(
+                .no,
+                "the relay of \(cluster.directory) is already running (process \(pid)); \(orAnotherCluster)"
+            )
+        }
         for node in try cluster.load().nodes {
             if let pid = cluster.process(of: node) {
                 throw CommandFailure(

@@ -1,5 +1,6 @@
 import Findings
 import Client
+import Configuration
 import FoundationEssentials
 
 /// What a local cluster prints once it is up: its addresses, and commands that work when pasted.
@@ -7,10 +8,13 @@ struct Welcome {
     private let cluster: LocalCluster
     private let file: ClusterFile
     private let verdict: String
+    /// The names of the cluster's flows; `--settings` may have replaced the samples that the commands use.
+    private let flows: [String]
 
     /// `command` is how the user runs this program.
     init(_ cluster: LocalCluster, command: String) throws(CommandFailure) {
         (self.cluster, file, verdict) = (cluster, try cluster.load(), short(command))
+        flows = (try? cluster.flows(of: file).map(\.name)) ?? []
     }
 
     private var isDefault: Bool { ClusterFile.isImplied(short(cluster.clusterFile)) }
@@ -27,26 +31,32 @@ struct Welcome {
             ]
         }
         let call =
-            file.phone == nil ? "" : "  \(verdict) call --dial --flow transfer\(clusterOption)\n"
+            file.phone == nil || !flows.contains("transfer")
+            ? "" : "  \(verdict) call --dial --flow transfer\(clusterOption)\n"
+        let cut = file.relays == nil ? "" : "  \(verdict) local cut leader\(directoryOption)\n"
         Terminal.print(
             """
             \(Terminal.table(["node", "region", "http", "peer", "pid"], rows, right: [0, 4]))
-            \(requests)
+            \(flows.contains("login") ? requests : ownFlows)
 
             The console: \(file.nodes[0].http)/console/
             Sign in with the token that this prints:
               \(verdict) local token read\(directoryOption)
 
             More:
-            \(call)  \(verdict) status\(clusterOption)
+            \(call)\(cut)  \(verdict) status\(clusterOption)
               \(verdict) --help
             """
         )
-        if file.checker != nil { Terminal.print("\n" + checkerAdvice) }
+        if file.checker != nil, flows.contains("pin") { Terminal.print("\n" + checkerAdvice) }
         let summary = ClusterSummary(asking: file, within: .seconds(1))
         for note in summary.findings(with: [.upgradeUnfinished, .configurationDiffers]) {
             Terminal.print("\nNote: \(note.line)")
         }
+    }
+
+    private var ownFlows: String {
+        "The flows are \(flows.joined(separator: ", ")). The tokens are in \(short(cluster.clusterFile))."
     }
 
     private var requests: String {

@@ -7,6 +7,7 @@ extension LocalCluster {
     /// - Returns: the number of the node that is to join.
     func prepareNode(region: String?) throws(CommandFailure) -> Int {
         let client = MemberClient(path: clusterFile, file: try load())
+        try client.file.requireDirectLinks()
         let list = try client.list()
         guard list.leader != nil else {
             throw CommandFailure(.no, "the cluster has no leader; see verdict status")

@@ -100,6 +100,7 @@ final class MemberClient {
         throws(CommandFailure) -> Result<MemberList, Refusal>
     {
         _ = try file.tokens.operate
+        try file.requireDirectLinks()
         var deadline = ContinuousClock.now + timeout
         var failure = CommandFailure(.no, "the cluster has no leader; see verdict status")
         while true {

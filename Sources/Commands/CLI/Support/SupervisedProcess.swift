@@ -18,6 +18,22 @@ package final class SupervisedProcess {
         environment more: [String] = [],
         output: String
     ) throws(CommandFailure) {
+        pid = try Self.spawn(words, environment: more, output: output, detaches: false)
+    }
+
+    /// Starts a program like the initializer, but in a session of its own, so that it outlives this process.
+    static func startDetached(_ words: [String], environment more: [String], output: String)
+        throws(CommandFailure) -> Int32
+    {
+        try spawn(words, environment: more, output: output, detaches: true)
+    }
+
+    private static func spawn(
+        _ words: [String],
+        environment more: [String],
+        output: String,
+        detaches: Bool
+    ) throws(CommandFailure) -> Int32 {
         var variables: [UnsafeMutablePointer<CChar>?] = unsafe []
         var place = unsafe environ
         while let variable = unsafe place.pointee {
@@ -31,7 +47,7 @@ package final class SupervisedProcess {
             unsafe variables.forEach { unsafe free($0) }
             unsafe arguments.forEach { unsafe free($0) }
         }
-        let number = unsafe clinux_spawn(arguments, variables, output)
+        let number = unsafe clinux_spawn(arguments, variables, output, detaches ? 1 : 0)
         guard number > 0 else {
             let code = errno
             throw CommandFailure(
@@ -39,7 +55,7 @@ package final class SupervisedProcess {
                 "\(SystemError("start \(words[0]) with its output in \(output)", code: code))"
             )
         }
-        pid = number
+        return number
     }
 
     deinit { end() }

@@ -14,7 +14,11 @@ enum OriginWarnings {
             if addresses.contains(web) { return .nodeAddress }
             return isPrivate(web) ? .privateNetwork : .internet
         }
-        let all = configuration.publicOrigins + configuration.peers.compactMap(\.publicOrigin)
+        // Behind relays, the peers of a local cluster have loopback origins that differ from their addresses.
+        let others = configuration.peers.compactMap(\.publicOrigin).filter {
+            WebOrigin.split($0.text)?.0.isLoopback != true
+        }
+        let all = configuration.publicOrigins + others
         guard let best = all.max(by: { reach($0) < reach($1) }) else { return [] }
         var warnings: [String] = []
         if let first = configuration.publicOrigins.first, reach(first) < reach(best) {

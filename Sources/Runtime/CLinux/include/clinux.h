@@ -46,7 +46,10 @@ int clinux_is_removed(int descriptor);
 /// Unlike posix_spawn, it has the kernel kill the child when the calling thread ends. The child
 /// has its own process group and no blocked signals. It reads /dev/null and appends both of its
 /// outputs to the file `output`.
-int clinux_spawn(char *const arguments[], char *const environment[], const char *output);
+///
+/// If `detaches` is not 0, the child gets a session of its own instead, and outlives the caller.
+int clinux_spawn(char *const arguments[], char *const environment[], const char *output,
+                 int detaches);
 
 /// epoll_ctl with a 64-bit token.
 int clinux_epoll_control(int epoll, int operation, int descriptor, uint32_t mask, uint64_t token);

@@ -1,7 +1,7 @@
 package import CLI
 import Client
 import Harness
-package import Relays
+import Relays
 
 /// `verdict regions`: a node in each region, behind relays that take as long as the way does.
 package enum RegionCommand {
