@@ -586,9 +586,11 @@ paths:
         Other parameters get 400. An empty cause, carrier or country selects the items that have none.
         In a stream, Last-Event-ID overrides after and since, and limit and wait have no effect. An idle stream gets a
         comment every 5 seconds. If it is filtered, or its client is limited to flows, an id without data follows the
-        comment. A stream ends when its token is removed or expires, or its client reads nothing for 60 seconds. It also
-        ends when its node stops serving, or has had no majority for four election timeouts. A stopping node answers a
-        new stream with 200, and ends it at once.
+        comment once the log has reached since. A stream ends when its token is removed or expires, or its client reads
+        nothing for 60 seconds. It also ends when its node stops serving, or has had no majority for four election
+        timeouts. Such a node answers a new stream with 200, and ends it at once.
+        A node without a majority answers 503 if its log has not reached since or until. A node that knows that it is
+        cut off also answers 503 instead of waiting, instead of an empty last page, and for order=desc from the end.
       security: [{ bearer: [read] }]
       parameters:
         - { name: after, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
@@ -1971,7 +1973,7 @@ components:
       properties:
         flow: { type: [string, "null"], description: A configured flow; the default flow if absent. }
         subject: { type: [string, "null"], description: At most 256 bytes in UTF-8. A flow can require it; one with a checker does. }
-        expires_in: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 10, maximum: 86400 }
+        expires_in: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 1, maximum: 86400 }
         call:
           type: [string, "null"]
           pattern: "^[!-~]{1,256}$"

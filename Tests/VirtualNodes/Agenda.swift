@@ -7,6 +7,7 @@ final class Agenda {
     typealias Step = () throws -> Void
 
     private struct Pending {
+        let request: String
         let connection: VirtualConnection
         let node: Int
         let process: VirtualNode
@@ -64,6 +65,7 @@ final class Agenda {
         if let response = connection.takeResponse() { return try resume(response) }
         pending.append(
             Pending(
+                request: request,
                 connection: connection,
                 node: node,
                 process: process,
@@ -71,6 +73,12 @@ final class Agenda {
                 resume: resume
             )
         )
+    }
+
+    /// The requests that a node has not answered for so long.
+    func requests(waitingAt node: Int, forOver seconds: Double) -> [String] {
+        pending.filter { $0.node == node && $0.deadline - Self.timeoutSeconds + seconds < now }
+            .map(\.request)
     }
 
     func run(for seconds: Double, orUntil isDone: () -> Bool = { false }) throws {

@@ -278,6 +278,20 @@ package final class FrontEnd {
 
     // MARK: 3. Wait
 
+    /// Ends the waits that cannot succeed while this node is cut off; call it between an iteration's input and its turn.
+    ///
+    /// A client can then try a node in another region at once. A platform cannot, so `LiveCalls` decides for its calls.
+    package func endWaitsIfCutOff(_ replica: inout ReplicaNode) {
+        let wasCutOff = queries.readers.isCutOff
+        queries.readers.isCutOff = replica.isCutOff(at: now)
+        guard queries.readers.isCutOff else { return }
+        if !wasCutOff { queries.readers.wakeAll() }
+        replica.endWaitsForMajority(at: now) { exchanges[$0].map { $0.platform == nil } ?? false }
+        for exchange in awaitingChecks where exchange.platform == nil {
+            refuse(exchange, Problem(.undecided, replica))
+        }
+    }
+
     /// The loop calls it when the replica reports the end of a commit, read or load.
     package func resume(
         _ context: UInt64,
@@ -361,8 +375,9 @@ package final class FrontEnd {
             return direct(exchange, action, &replica)
         }
         do {
-            if case .attempt(let view?) = reply, !view.state.isTerminal, exchange.mayWait(at: now) {
-                try queries.readers.admit(.attempt(view.attempt), exchange, at: now)
+            if case .attempt(let view?) = reply, !view.state.isTerminal,
+                try queries.readers.wait(for: view.attempt, exchange, replica, at: now)
+            {
                 return replica.watchDecisions()
             }
             respond(exchange, try renderer.response(to: reply, exchange, replica))

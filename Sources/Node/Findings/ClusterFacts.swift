@@ -7,6 +7,8 @@ package struct ClusterFacts: Sendable {
         package var region: String?
         /// The origin of its API.
         package var http: String?
+        /// The address at which the observer fails or succeeds to reach it.
+        package var peerAddress: String?
         package var role, condition, disk: String?
         package var isCaughtUp: Bool?
         package var slowSyncMilliseconds: UInt64?

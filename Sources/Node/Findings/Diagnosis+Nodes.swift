@@ -128,6 +128,42 @@ extension Diagnosis {
         return symptoms(of: local) + found.all
     }
 
+    /// For a node that no other one reaches.
+    ///
+    /// A peer cannot tell whether that node is down or cut off. `verdict status` can, because it also asks the node itself.
+    private static func silence(of node: ClusterFacts.Node, in cluster: ClusterFacts) -> [Finding] {
+        let region = node.region.map { " in \($0)" } ?? ""
+        let text: String
+        var remedy: String
+        var command: String?
+        if cluster.observer == nil {
+            text = " cannot be reached\(region)" + (node.http.map { " at \($0)" } ?? "")
+            remedy = "check its host and the network, and start it"
+            command =
+                node.isLocal
+                ? cluster.localSetup?.command(starting: node.number)
+                : "sudo systemctl start verdict"
+        } else {
+            let address = node.peerAddress.map { " \($0)" } ?? ""
+            text = "\(region) is down or cut off: its peer address\(address) cannot be reached"
+            remedy = "check its host and the network"
+            command = "verdict status"
+        }
+        let cause = cluster.tlsCause { $1 == node.number }
+        // A node that fails in TLS is running already.
+        if cause != nil { (remedy, command) = (tlsRemedy, nil) }
+        var found = NodeFindings(node: node.number, all: [])
+        found.add(
+            .nodeUnreachable,
+            .warning,
+            text + (node.hasExpiredCertificate ? ", and its certificate has expired" : "")
+                + (cause ?? ""),
+            remedy: "stop no other node, \(remedy)",
+            command: command
+        )
+        return found.all
+    }
+
     static func findings(of node: ClusterFacts.Node, in cluster: ClusterFacts) -> [Finding] {
         var found = NodeFindings(node: node.number, all: release(of: node, in: cluster))
         found.all += condition(of: node, isOutdated: !found.all.isEmpty)
@@ -142,24 +178,7 @@ extension Diagnosis {
                 remedy: "see \"A node is excluded\" in docs/operate/troubleshoot-nodes.md"
             )
         } else if !cluster.isHeard(node), cluster.nodes.contains(where: \.isReachable) {
-            let region = node.region.map { " in \($0)" } ?? ""
-            let address = node.http.map { " at \($0)" } ?? ""
-            let cause = cluster.tlsCause { $1 == node.number }
-            let remedy = cause == nil ? "check its host and the network, and start it" : tlsRemedy
-            let start =
-                node.isLocal
-                ? cluster.localSetup?.command(starting: node.number)
-                : "sudo systemctl start verdict"
-            found.add(
-                .nodeUnreachable,
-                .warning,
-                " cannot be reached\(region)\(address)"
-                    + (node.hasExpiredCertificate ? ", and its certificate has expired" : "")
-                    + (cause ?? ""),
-                remedy: "stop no other node, \(remedy)",
-                // A node that fails in TLS is running already.
-                command: cause == nil ? start : nil
-            )
+            found.all += silence(of: node, in: cluster)
         }
         if cluster.leader != nil, node.condition == "healthy", node.isCaughtUp == false {
             let text = " is behind, and is not ready until it has caught up"

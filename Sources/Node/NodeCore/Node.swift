@@ -190,6 +190,7 @@ package final class Node {
         if isSweep { shareStatus(&replica) }
         needsTurn = false
         frontEnd.needsTurn = false
+        frontEnd.endWaitsIfCutOff(&replica)
         frontEnd.refusedOpens.follow(openedCount: replica.machine.openedCount)
         if isSweep {
             updateLeaderPreference(&replica)

@@ -45,6 +45,20 @@ package struct FeedRange: Hashable, Sendable {
     /// Whether it may pass over items.
     package var isSelective: Bool { flows.isLimited || !filter.values.isEmpty }
 
+    /// Whether later log entries cannot change a page of this range that has `count` items.
+    package func isFinal(count: Int, in machine: borrowing StateMachine) -> Bool {
+        if before != nil || !isDescending && count == limit { return true }
+        // Log time never goes back, so a period that has ended gets no more items.
+        return until.map { machine.calendar.time(of: $0) <= machine.time } ?? false
+    }
+
+    /// Whether the log has reached `since`.
+    ///
+    /// Until then, items from before `since` can still follow the end of the feed, so that end is no cursor to go on from.
+    package func hasBegun(in machine: borrowing StateMachine) -> Bool {
+        since.map { machine.calendar.time(of: $0) <= machine.time } ?? true
+    }
+
     package init(_ stream: FeedStream = .outcomes, after: UInt64? = nil, limit: Int) {
         self.stream = stream
         self.after = after

@@ -90,13 +90,13 @@ package struct QueryHandler {
                 at: now
             ) == .refused
                 ? .unavailable(.overloaded) : nil
-        case .done(let reply) where isCurrent || isFinal(reply): return reply
+        case .done(let reply) where isCurrent || isFinal(reply, in: replica.machine): return reply
         case .done(let reply):
-            // A part of the feed is still true, so it need not wait for a quorum that is known to be lost.
-            switch reply {
-            case .feed, .evidence(.checkpoint), .evidence(.keys):
-                if !mayRead || replica.isWithoutQuorum(at: now) { return reply }
-            default: break
+            // Such a reply need not wait for a quorum that is known to be lost.
+            if mayBeOutdated(reply, in: replica.machine),
+                !mayRead || replica.isWithoutQuorum(at: now)
+            {
+                return reply
             }
             return mayRead ? read(&replica, now) : .unavailable(.undecided)
         }
@@ -179,11 +179,21 @@ package struct QueryHandler {
         }
     }
 
-    /// Whether later entries cannot change a reply.
-    private func isFinal(_ reply: QueryReply) -> Bool {
+    /// Whether a reply misleads nobody if it comes from an outdated state.
+    ///
+    /// A reader of the feed gets the missing items with its next request. A period's reader would take the page for the whole.
+    private func mayBeOutdated(_ reply: QueryReply, in machine: borrowing StateMachine) -> Bool {
         switch (reply, query) {
-        case (.feed(let items, _), .feed(let range)):
-            range.before != nil || !range.isDescending && items.count == range.limit
+        case (.feed, .feed(let range)): range.until == nil && range.hasBegun(in: machine)
+        case (.evidence(.checkpoint), _), (.evidence(.keys), _): true
+        default: false
+        }
+    }
+
+    /// Whether later entries cannot change a reply.
+    private func isFinal(_ reply: QueryReply, in machine: borrowing StateMachine) -> Bool {
+        switch (reply, query) {
+        case (.feed(let items, _), .feed(let range)): range.isFinal(count: items.count, in: machine)
         case (.evidence(.file), _), (.evidence(.consistency), _),
             (.evidence(.obstacle(.noOwnKeys)), _):
             true

@@ -450,10 +450,7 @@ package struct ReplicaNode: ~Copyable {
         // So that a leader stays ready when it becomes a follower.
         if raft.role == .leader { learning.leaderHad(committed: raft.commitIndex, askedAt: now) }
         learning.applied(through: appliedIndex)
-        let overdue = proposer.expire(at: now, learnedThrough: learning.through)
-        counters.timedOut += UInt64(overdue.count)
-        output.completions += overdue
-        output.reads += reads.expire(at: now)
+        expireRequests(at: now)
         retryLoads(at: now)
         askAgain(at: now)
         watchDisk(at: now)

@@ -687,7 +687,7 @@ class Check:
                 self.confirm()
             page.sees(f"★ {target}, leader")
         self.cluster.stop(3, signal.SIGKILL)
-        page.sees("Node 3 cannot be reached in ap-south at ", "broken")
+        page.sees("Node 3 in ap-south is down or cut off: its peer address ", "broken")
         page.sees(f"★ {wait_until('another node leads', lambda: self.leader() % 3)}, leader")
         page.look("cluster-degraded")
         # For the next step, which finds it open.
@@ -695,7 +695,7 @@ class Check:
         self.cluster.stop(2, signal.SIGKILL)
         page.sees("This node has no majority", within=".finding.bad[data-severity=critical]")
         self.reopen_cluster()
-        page.sees("This node has no majority", "Node 2 cannot be reached", "Node 1 · us-east")
+        page.sees("This node has no majority", "Node 2 in eu-west is down or cut off", "Node 1 · us-east")
         page.sees("The last hour is unavailable", within=".hour")
         page.look("cluster-no-majority")
         self.go("attempts/va_1")

@@ -164,9 +164,10 @@ def architect_flow(replacements: dict[str, str]) -> Flow:
 
 def genesys(cluster: Cluster, caller: Caller) -> Iterator[str]:
     """Knows only `Flow.` variables, because a `Task.` variable does not outlast a jump."""
-    flow = architect_flow({"(), 10)": f"(), {caller.expires_in / 60})"})
+    flow = architect_flow({"(), 10)": f"(), {caller.expires_in / 60})", "(), 50)": f"(), {caller.patience})"})
     names: dict[str, Any] = {"true": True, "false": False, "Length": len, "GetCurrentDateTimeUtc": time.time}
     names |= {"If": lambda test, yes, no: yes if test else no, "AddMinutes": lambda at, minutes: at + 60 * minutes}
+    names["AddSeconds"] = lambda at, seconds: at + seconds
 
     def value(expression: str) -> Any:
         return eval(re.sub("!(?!=)", "not ", expression), names, {"Flow": variables})

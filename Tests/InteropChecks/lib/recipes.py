@@ -132,7 +132,10 @@ def outage(cluster: Cluster, recipes: list[Recipe]) -> None:
         cluster.processes[f"node-{node}"].send_signal(signal.SIGSTOP)
     has_begun.set()
     calls += waiting + [each.start("unavailable", "open") for each in newcomers]
-    time.sleep(OUTAGE_SECONDS)
+    # Node 2 soon refuses at once, and a recipe that counted its tries would be through them by then.
+    time.sleep(25)
+    assert not [each.caller for each in newcomers if each.results.done()]
+    time.sleep(OUTAGE_SECONDS - 25)
     for each in calls:
         if each.expected[0] == ["unavailable"]:
             each.results.result(30)

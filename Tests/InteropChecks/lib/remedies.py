@@ -155,7 +155,7 @@ def lost_majority(scene: Scene, operator: Operator) -> None:
     operator.line("no_majority", "opens get 503, and callers are asked to hold")
     wait_until("the leader is gone", lambda: scene.read("cluster")["leader"] is None)
     assert "[no_majority]" in operator.paste_served(operator.served("no_majority"), status=1)
-    assert str(scene.directory) in operator.served("node_unreachable")["command"]
+    assert operator.served("node_unreachable")["command"] == "verdict status"
     for entry, binary in zip(scene.file["nodes"][1:], (scene.binary, operator.installed), strict=True):
         line = operator.line("node_unreachable", f"in {entry['region']} at {entry['http']}", binary=binary)
         scene.run(f"node-{entry['node']}", "sh", "-c", f"exec {operator.take(line)}")

@@ -35,7 +35,7 @@ struct OrdinaryDayTests {
     private static var everyDraw: Set<String> {
         let kinds: [[Any]] = [
             Person.Habit.allCases, DayTraffic.Period.allCases, DayOperator.Chore.allCases,
-            DayWorld.Event.allCases, Maintenance.Procedure.allCases,
+            DayWorld.Event.allCases, Maintenance.Procedure.allCases, Interruption.allCases,
             [
                 DayOperator.reread, DayWorld.overlap, DayPlan.paged, Maintenance.snapshot,
                 IVRCall.draw,

@@ -172,8 +172,20 @@ struct DiagnosisTests {
         #expect(codes(cluster).first == "critical no_majority")
     }
 
+    @Test("a peer does not take a silent node for a stopped one, and names the address that fails")
+    mutating func silentPeer() {
+        cluster.nodes[2].isReachable = false
+        cluster.nodes[2].http = "https://10.0.3.1:8443"
+        cluster.nodes[2].peerAddress = "10.0.3.1:9443"
+        let finding = Diagnosis.findings(of: cluster)[0]
+        #expect(finding.text.contains("is down or cut off: its peer address 10.0.3.1:9443"))
+        #expect(!finding.line.contains("8443") && !finding.line.contains("start"))
+        #expect(finding.command == "verdict status")
+    }
+
     @Test("a stopped node is started in the way that its installation offers")
     mutating func startCommands() {
+        cluster.observer = nil
         cluster.nodes[2].isReachable = false
         cluster.nodes[2].http = "https://10.0.3.1:8443"
         #expect(Diagnosis.findings(of: cluster)[0].command == "sudo systemctl start verdict")

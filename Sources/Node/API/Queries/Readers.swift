@@ -13,6 +13,8 @@ struct Readers {
     private static let keepAliveInterval = Duration.seconds(5)
 
     let limit: Int
+    /// While this node is cut off, it cannot tell a reader that there is nothing new.
+    var isCutOff = false
     private let cluster: String
     private let connections: any Connections
     private let metrics: RequestMetrics
@@ -35,8 +37,23 @@ struct Readers {
     var awaitsAttempts: Bool { waiting.awaitsAttempts }
     func contains(_ exchange: Exchange) -> Bool { waiting[exchange.context] != nil }
 
+    /// Lets the reader of an open attempt wait for the decision, if it has time left.
+    ///
+    /// - Returns: whether it waits.
+    mutating func wait(
+        for attempt: AttemptID,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        at now: Instant
+    ) throws(Problem) -> Bool {
+        let mayWait = exchange.mayWait(at: now)
+        if isCutOff, mayWait || contains(exchange) { throw Problem(.undecided, replica) }
+        if mayWait { try admit(.attempt(attempt), exchange, at: now) }
+        return mayWait
+    }
+
     /// A stopping node admits a reader too, and ends it in the same iteration: `EventSource` never retries a 503.
-    mutating func admit(_ kind: WaitingReader.Kind, _ exchange: Exchange, at now: Instant)
+    private mutating func admit(_ kind: WaitingReader.Kind, _ exchange: Exchange, at now: Instant)
         throws(Problem)
     {
         connections.watch(exchange.context)
@@ -57,6 +74,10 @@ struct Readers {
     mutating func wake(_ context: UInt64) { waiting.wake(context) }
     mutating func wake(decided attempts: [AttemptID]) { waiting.wake(decided: attempts) }
 
+    mutating func wakeAll() {
+        for reader in waiting.all { waiting.wake(reader.exchange.context) }
+    }
+
     /// Call it when the clients' flows may have changed, since these readers sleep through other flows' items.
     mutating func wakeLimited() {
         for reader in waiting.all where reader.exchange.flows.isLimited {
@@ -74,7 +95,7 @@ struct Readers {
     mutating func expire(isStopping: Bool, _ replica: borrowing ReplicaNode, at now: Instant)
         -> [Exchange]
     {
-        let (isOver, isCutOff) = (
+        let (isOver, lacksQuorum) = (
             isStopping || !replica.isServing, replica.isWithoutQuorum(at: now)
         )
         var ended: [Exchange] = []
@@ -84,7 +105,7 @@ struct Readers {
             if reader.isStream, isOver {
                 _ = endStream(exchange)
                 ended.append(exchange)
-            } else if !exchange.mayWait(at: now) || reader.isStream && isCutOff {
+            } else if !exchange.mayWait(at: now) || reader.isStream && lacksQuorum {
                 waiting.wake(exchange.context)
             }
         }
@@ -147,13 +168,20 @@ struct Readers {
         _ replica: borrowing ReplicaNode,
         at now: Instant
     ) throws(Problem) -> QueryStep {
-        let (items, next) = try items(in: reply, for: feed, replica)
         let (stream, origin) = (feed.range.stream, origin(replica))
+        // `EventSource` never retries a 503, but it does reconnect after a stream has ended.
+        if feed.isStream, case .unavailable(.undecided) = reply, replica.feedOrigin != nil {
+            let hasBody = try beginStream(feed.range, origin: origin, exchange, now)
+            return hasBody ? endStream(exchange) : .streamEnded
+        }
+        let (items, next) = try items(in: reply, for: feed, replica)
         if feed.isStream {
             guard try beginStream(feed.range, origin: origin, exchange, now) else {
                 return .streamEnded
             }
-            send(items, upTo: next, origin: origin, exchange, now)
+            send(items, upTo: next, exchange, replica, now)
+        } else if isCutOff, claimsNothingNewer(items, next: next, in: feed.range, replica) {
+            throw Problem(.undecided, replica)
         } else if items.isEmpty, exchange.mayWait(at: now) {
             var rest = feed
             if next > 0 { rest.range.after = next - 1 }
@@ -176,6 +204,18 @@ struct Readers {
             count: replica.machine.feed(stream).count
         )
         return .wait
+    }
+
+    /// Whether a client would conclude from a page that the cluster has no newer items than this node.
+    private func claimsNothingNewer(
+        _ items: [FeedItem],
+        next: UInt64,
+        in range: FeedRange,
+        _ replica: borrowing ReplicaNode
+    ) -> Bool {
+        if range.isFinal(count: items.count, in: replica.machine) { return false }
+        return range.isDescending
+            || items.isEmpty && next >= replica.machine.feed(range.stream).count
     }
 
     private func origin(_ replica: borrowing ReplicaNode) -> String {
@@ -224,7 +264,7 @@ struct Readers {
         guard case .feed(let items, let next) = reply,
             !items.isEmpty || !replica.isWithoutQuorum(at: now)
         else { return endStream(exchange) }
-        send(items, upTo: next, origin: origin(replica), exchange, now)
+        send(items, upTo: next, exchange, replica, now)
         waiting.wake(
             exchange.context,
             atItem: next,
@@ -269,22 +309,24 @@ struct Readers {
     private mutating func send(
         _ items: [FeedItem],
         upTo next: UInt64,
-        origin: String,
         _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
         _ now: Instant
     ) {
-        var isSelective = exchange.flows.isLimited
+        var sendsCursor = false
         if next > 0, let reader = waiting[exchange.context], case .stream(var range) = reader.kind {
-            isSelective = isSelective || range.isSelective
+            let isSelective = exchange.flows.isLimited || range.isSelective
+            sendsCursor = isSelective && range.hasBegun(in: replica.machine)
             (range.after, range.since) = (next - 1, items.isEmpty ? range.since : nil)
             reader.kind = .stream(range)
         }
         guard !items.isEmpty || !exchange.mayWait(at: now) else { return }
         // An ID without data moves the client's cursor past the items of other flows.
-        let cursor = isSelective && next > 0 ? "id: \(next - 1)\n" : ""
+        let cursor = sendsCursor ? "id: \(next - 1)\n" : ""
         let bytes =
             items.isEmpty
-            ? Array(": keep-alive\n\(cursor)\n".utf8) : renderer.events(items, origin: origin)
+            ? Array(": keep-alive\n\(cursor)\n".utf8)
+            : renderer.events(items, origin: origin(replica))
         connections.write(bytes, toStream: exchange.context)
         exchange.waitsUntil = now.advanced(by: Self.keepAliveInterval)
     }

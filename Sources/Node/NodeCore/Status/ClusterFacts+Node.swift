@@ -33,6 +33,7 @@ extension ClusterFacts {
         nodes = body.nodes.map { member in
             var node = Node(member, seenBy: body.node, at: own.frontEnd.clocks.cluster)
             let peer = replica.peerStates.first { $0.node.number == member.node }
+            node.peerAddress = replica.raft.committedMembership[NodeID(member.node)]?.peerAddress
             node.isSilentAboutWebhooks =
                 peer?.isSilentAboutWebhooks(at: own.frontEnd.clocks.now) == true
             if member.node == body.node {
@@ -54,11 +55,6 @@ extension ClusterFacts {
         }
         let voters = body.nodes.filter { $0.role != Role.learner.rawValue }
         regionWarnings = RegionLayout(voters: voters.map(\.region)).warnings
-        let data = own.configuration.dataDirectory
-        if case let name = "/node-\(body.node)", data.hasSuffix(name) {
-            let directory = String(data.dropLast(name.count))
-            localSetup = LocalSetup(directory: directory, program: process.program)
-        }
         webhooks = own.webhooks.endpoints.map {
             Webhook($0, replica, at: own.frontEnd.clocks)
         }
@@ -71,7 +67,6 @@ extension ClusterFacts.Node {
         isVoter = member.role != Role.learner.rawValue
         isReachable = member.isReachable
         region = member.region
-        http = member.http
         role = member.role
         condition = member.condition
         disk = member.disk

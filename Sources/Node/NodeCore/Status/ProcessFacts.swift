@@ -54,8 +54,6 @@ package struct ProcessFacts {
     package var peerHandshakeFailures: UInt64 = 0
     /// Of the data directory's file system; `nil` if the system does not tell.
     package var freeDiskBytes: Int?
-    /// The path by which it was started.
-    package var program = ""
     /// Since the Unix epoch.
     package var startMilliseconds: UInt64 = 0
     package var uptimeSeconds: UInt64 = 0

@@ -87,6 +87,12 @@ struct Notary {
         waiters.append(Waiter(context: context, size: size, deadline: deadline))
     }
 
+    mutating func endWaits(by end: Instant, of isChosen: (_ context: UInt64) -> Bool) {
+        for at in waiters.indices where isChosen(waiters[at].context) {
+            waiters[at].deadline = min(waiters[at].deadline, end)
+        }
+    }
+
     mutating func received(requestFor size: UInt64, from peer: NodeID) {
         requests.removeAll { $0.peer == peer }
         requests.append((peer, size))

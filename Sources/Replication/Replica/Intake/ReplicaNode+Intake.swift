@@ -81,6 +81,17 @@ extension ReplicaNode {
         return since.advanced(nanoseconds: 4 * raft.timing.replyTimeout) <= now
     }
 
+    /// Whether this node knows that it is cut off from the majority, so that waiting for a commit or a read is pointless.
+    ///
+    /// A slow election leaves the voters reachable, and after a restart they get one request's hold time to connect.
+    package func isCutOff(at now: Instant) -> Bool {
+        guard isWithoutQuorum(at: now), startedAt.advanced(by: configuration.requestHold) < now
+        else { return false }
+        let members = raft.membership
+        let others = peers.all.count { members.isVoter($0.node) && $0.isReachable(at: now) }
+        return others + (members.isVoter(node) ? 1 : 0) < members.quorum
+    }
+
     /// All that was ever taken in here is in the log, as far as this node's disk gives it back.
     package var hasDrainedIntake: Bool { intake.isDrained }
 

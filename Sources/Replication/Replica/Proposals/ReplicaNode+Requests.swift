@@ -74,6 +74,24 @@ extension ReplicaNode {
         reads.endHolds(by: end, of: isChosen)
     }
 
+    /// Times out the chosen contexts' waits for a majority at once; their results come with this turn's output.
+    package mutating func endWaitsForMajority(
+        at now: Instant,
+        of isChosen: (_ context: UInt64) -> Bool
+    ) {
+        endHolds(by: now, of: isChosen)
+        notary.endWaits(by: now, of: isChosen)
+        expireRequests(at: now)
+    }
+
+    /// Reports the commits and reads whose time is over.
+    mutating func expireRequests(at now: Instant) {
+        let overdue = proposer.expire(at: now, learnedThrough: learning.through)
+        counters.timedOut += UInt64(overdue.count)
+        output.completions += overdue
+        output.reads += reads.expire(at: now)
+    }
+
     /// Requests of this node's own clients that wait for their entry.
     package var pendingRequests: Int { proposer.requests.awaitedCount }
     /// Whether some of them wait to be proposed or forwarded in the next turn.

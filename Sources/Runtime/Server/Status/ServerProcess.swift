@@ -36,7 +36,6 @@ final class ServerProcess: NodeProcess {
         facts.refusedPeers = peers.refusedPeers
         facts.peerHandshakeFailures = peers.handshakeFailures
         facts.freeDiskBytes = try? FileDisk(directory: dataDirectory).free()
-        facts.program = CommandLine.arguments.first ?? ""
         facts.startMilliseconds = history.startMilliseconds
         facts.uptimeSeconds = history.uptimeSeconds
         return facts

@@ -19,6 +19,7 @@ final class Day {
     private(set) lazy var webhooks = WebhookOracle(self)
     private(set) lazy var world = DayWorld(self)
     private lazy var consumer = FeedConsumer(self)
+    private lazy var cutOffNodes = CutOffOracle(self, seed: seed)
     /// What the operator and the world did, for the reader of a failure.
     private(set) var events: [String] = []
     private(set) var violations: [String] = []
@@ -47,6 +48,7 @@ final class Day {
         admin.start()
         world.start()
         try consumer.start()
+        cutOffNodes.start()
         let isOver = { [self] in traffic.isOver && admin.isDone && world.isDone }
         try agenda.run(for: Self.longestSeconds, orUntil: isOver)
         expect(isOver(), .stepsEnd, "somebody still waits")
@@ -59,6 +61,7 @@ final class Day {
         let alerts = try backend.read(stream: "alerts")
         for person in traffic.people { person.judge(outcomes: outcomes, alerts: alerts) }
         consumer.judge(outcomes)
+        cutOffNodes.judge(outcomes)
         webhooks.judge(outcomes)
         try webhooks.judgeDeadLetters(outcomes)
         if idles { try agenda.run(for: FindingOracle.memorySeconds + DayFlow.expirySeconds) }
@@ -71,6 +74,21 @@ final class Day {
         try judgeMetrics()
         try Night(after: self, secrets: secrets).play()
         try judgeLogs()
+        try playInterruption()
+    }
+
+    private func playInterruption() throws {
+        let interruption = pick(Interruption.allCases)
+        count(interruption)
+        let response = try interruption.play(
+            latency: cluster.replicas.latency,
+            severity: seconds(0...1)
+        )
+        expect(
+            response.status == 201,
+            .requestOutlastsElection,
+            "\(interruption): \(response.text)"
+        )
     }
 
     /// A trap ends the tests' process, and `VirtualCluster` reports a node that fails.
