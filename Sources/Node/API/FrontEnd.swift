@@ -198,6 +198,16 @@ package final class FrontEnd {
             }
             try access.checkAge(signature, for: view, exchange, &replica, at: clocks)
         }
+        // Without the call's other attempts, its digits would count as ambiguous.
+        if let entry = exchange.platform, entry.hasUnaddressedDigits,
+            let step = exchange.attemptRequest?.handler.load(
+                call: entry.received.call,
+                &replica,
+                at: now
+            )
+        {
+            return advance(exchange, step, &replica)
+        }
         try dropAmbiguousDigits(for: attempt, request, exchange, &replica)
         if let operation = try reader.read(request, about: attempt, exchange, &replica, at: clocks)
         {
@@ -480,6 +490,8 @@ package final class FrontEnd {
             case .holdCall(let reason): render(.unavailable(reason), exchange, &replica)
             case .foundAttempt(nil): throw access.refuseUnknownCall(exchange, &replica, at: clocks)
             case .foundAttempt(let attempt):
+                // A handler serves one attempt.
+                if exchange.attempt != attempt { exchange.wait = .nothing }
                 (exchange.attempt, needsTurn) = (attempt, true)
                 serve(exchange, &replica)
             case .showAttempt(let attempt):

@@ -46,13 +46,16 @@ package final class PlatformCallback {
         )
     }
 
+    /// Whether it has digits, and does not say for which attempt of its call they were entered.
+    package var hasUnaddressedDigits: Bool {
+        (received.wasSentToFixedURL || received.hidesFailedURL) && received.digits != nil
+    }
+
     /// Whether its digits name no attempt, and may have been entered for another one of its call.
     package func hasAmbiguousDigits(for attempt: AttemptID, in machine: borrowing StateMachine)
         -> Bool
     {
-        guard received.wasSentToFixedURL || received.hidesFailedURL,
-            let digits = received.digits?.bytes
-        else { return false }
+        guard hasUnaddressedDigits, let digits = received.digits?.bytes else { return false }
         let entry = UnaddressedEntry(digits, from: received.call) { [keys] in
             keys.digest(digits, of: $0)
         }

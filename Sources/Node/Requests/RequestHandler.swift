@@ -57,6 +57,7 @@ package struct RequestHandler {
         case idle
         /// The read, if any, is finished after the load.
         case loading(Read?)
+        case loadingCall
         case reading(Read)
         case committing
         case checking
@@ -79,6 +80,7 @@ package struct RequestHandler {
     /// The longest that the sender waits.
     private var maxHold: Duration?
     private var isOpenerChecked = false
+    private var hasLoadedCall = false
     private var state = State.idle
 
     package init(
@@ -140,6 +142,23 @@ package struct RequestHandler {
         // An open is first checked for the flow that it asks for.
         return load(for: nil, &replica, now) ?? (kind == .open ? nil : refuseFlow(&replica))
             ?? .admitted
+    }
+
+    /// Loads the record that lists a call's attempts, once at most, since the attempt's own load may evict it again.
+    ///
+    /// - Returns: nil if the request can go on.
+    package mutating func load(call: String, _ replica: inout ReplicaNode, at now: Instant)
+        -> RequestStep?
+    {
+        guard !hasLoadedCall else { return nil }
+        hasLoadedCall = true
+        let limit = deadline?.timeLeft(at: now) ?? maxHold
+        guard
+            replica.makeAvailable(.call(call), context: context, maxHold: limit, at: now)
+                == .loading
+        else { return nil }
+        state = .loadingCall
+        return .waiting(.load)
     }
 
     /// Starts an admitted request; with `shouldMove`, a live call leaves for another node instead of waiting for a quorum.
@@ -222,7 +241,8 @@ package struct RequestHandler {
         at now: Instant
     ) -> RequestStep? {
         switch (event, state) {
-        case (.loaded(isReady: true), .loading(nil)): .restart
+        // Without the call's record its digits are dropped as ambiguous, whereas a hold would carry them on.
+        case (.loaded(isReady: true), .loading(nil)), (.loaded, .loadingCall): .restart
         case (.loaded(isReady: true), .loading(let read?)),
             (.read(isReady: true), .reading(let read)):
             finish(read, shouldMove: shouldMove, &replica, now)

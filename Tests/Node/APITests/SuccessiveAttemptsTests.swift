@@ -4,6 +4,7 @@ import CallPlayback
 import Client
 import HTTP
 import Providers
+import Replica
 import Testing
 import Verification
 
@@ -131,6 +132,35 @@ struct SuccessiveAttemptsTests {
             )
             let text = try vendor.cluster.get("/v1/attempts/\(attempt)", at: 1).text
             #expect(text.contains("fraud_reported_at") == (state == "rejected"), "\(attempt)")
+        }
+    }
+
+    @Test(
+        "an entry at a fallback URL is served as usual after the call's record has left memory",
+        arguments: [false, true]
+    )
+    func evictedCall(hasSuccessor: Bool) throws {
+        try withCluster(starts: false) { cluster in
+            cluster.useDataFiles()
+            let vendor = try Vendor("plivo", in: cluster) { $0 }
+            try cluster.startAll()
+            let body = #"{"flow":"login","challenge":{"digits":"482913"},"call":"CA-live"}"#
+            let path = try cluster.open("va_first", at: 1, body: body).callbackPath + "&fallback=1"
+            if hasSuccessor {
+                try cluster.begin("va_second", code: "975310", #""call":"CA-live","#)
+            }
+            try cluster.addOutcomes(0..<100)
+            if hasSuccessor { try cluster.cancel("va_first") }
+            let isUnloaded = cluster.replicas.look(0) { $0.machine.isUnloaded(.call("CA-live")) }
+            try #require(isUnloaded == true)
+            let response = try vendor.send(.gathered("482913"), call: "CA-live", to: path)
+            if hasSuccessor {
+                // Both attempts were open at once, so the entry counts in neither, and the call goes on in the newer.
+                #expect(response?.text.contains("/va_second?") == true)
+                #expect(try cluster.attempt("va_second").tries_left == 3)
+            } else {
+                #expect(try cluster.attempt("va_first").state == "verified")
+            }
         }
     }
 
