@@ -45,11 +45,9 @@ package struct FeedRange: Hashable, Sendable {
     /// Whether it may pass over items.
     package var isSelective: Bool { flows.isLimited || !filter.values.isEmpty }
 
-    /// Whether later log entries cannot change a page of this range that has `count` items.
-    package func isFinal(count: Int, in machine: borrowing StateMachine) -> Bool {
-        if before != nil || !isDescending && count == limit { return true }
-        // Log time never goes back, so a period that has ended gets no more items.
-        return until.map { machine.calendar.time(of: $0) <= machine.time } ?? false
+    /// Whether the log has reached `until`; log time never goes back, so the period then gets no more items.
+    func hasEnded(in machine: borrowing StateMachine) -> Bool {
+        until.map { machine.calendar.time(of: $0) <= machine.time } ?? false
     }
 
     /// Whether the log has reached `since`.

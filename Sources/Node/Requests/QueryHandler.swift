@@ -27,6 +27,8 @@ package struct QueryHandler {
     private var isCurrent = false
     private var hasTriedRead = false
     private var awaitsSignatures = false
+    /// Whether a feed's period had ended when the query began; the log may pass its end while a scan waits.
+    private var hadPeriodEnded: Bool?
 
     /// With `isCurrent` no ReadIndex is made: for a reader that was up to date and has waited at this node since.
     package init(
@@ -66,6 +68,9 @@ package struct QueryHandler {
             }
         case .attemptOfCall: break
         }
+        if hadPeriodEnded == nil, case .feed(let range) = query {
+            hadPeriodEnded = range.hasEnded(in: replica.machine)
+        }
         awaitsSignatures = false
         switch scan(&replica) {
         case .needsChunk: return nil
@@ -90,7 +95,7 @@ package struct QueryHandler {
                 at: now
             ) == .refused
                 ? .unavailable(.overloaded) : nil
-        case .done(let reply) where isCurrent || isFinal(reply, in: replica.machine): return reply
+        case .done(let reply) where isCurrent || isFinal(reply): return reply
         case .done(let reply):
             // Such a reply need not wait for a quorum that is known to be lost.
             if mayBeOutdated(reply, in: replica.machine),
@@ -191,9 +196,11 @@ package struct QueryHandler {
     }
 
     /// Whether later entries cannot change a reply.
-    private func isFinal(_ reply: QueryReply, in machine: borrowing StateMachine) -> Bool {
+    private func isFinal(_ reply: QueryReply) -> Bool {
         switch (reply, query) {
-        case (.feed(let items, _), .feed(let range)): range.isFinal(count: items.count, in: machine)
+        case (.feed(let items, _), .feed(let range)):
+            range.before != nil || !range.isDescending && items.count == range.limit
+                || hadPeriodEnded == true
         case (.evidence(.file), _), (.evidence(.consistency), _),
             (.evidence(.obstacle(.noOwnKeys)), _):
             true

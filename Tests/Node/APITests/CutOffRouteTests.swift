@@ -62,11 +62,15 @@ private struct Decision {
         case .feed:
             [
                 .answers("/v1/feed"), .answers("/v1/feed?after=0&wait=10"),
-                .answers("/v1/feed?order=desc&before=2"), .refuses("/v1/feed?order=desc"),
+                .answers("/v1/feed?order=desc&before=2"), .answers("/v1/feed?order=desc"),
                 .refuses("/v1/feed?after=1"), .refuses("/v1/feed?after=1&wait=10"),
                 .refuses("/v1/feed?after=2"),
             ]
-        case .alerts: [.refuses("/v1/alerts"), .refuses("/v1/alerts?wait=10")]
+        case .alerts:
+            [
+                .refuses("/v1/alerts"), .refuses("/v1/alerts?wait=10"),
+                .refuses("/v1/alerts?order=desc"),
+            ]
         case .findAttempts: [.refuses("/v1/attempts?call=c")]
         case .summary: [.refuses("/v1/summary")]
         case .showSubject: [.refuses("/v1/subjects/ann")]
@@ -92,10 +96,11 @@ private struct Decision {
         case .carriers: [.answers("/v1/carriers")]
         case .cluster: [.answers("/v1/cluster")]
         case .members: [.answers("/v1/cluster/members")]
-        case .handOver: [.post("/v1/cluster/leader", #"{"node":2}"#)]
+        case .handOver: [.post("/v1/cluster/leader", #"{"node":2}"#, status: 409)]
         case .readmit: [.post("/v1/cluster/readmit", #"{"node":2}"#, status: 409)]
         case .rebuild: [.post("/v1/cluster/rebuild", #"{"node":1}"#, status: 409)]
-        case .finishUpgrade: [.post("/v1/cluster/upgrade", status: 409)]
+        // The upgrade is finished already.
+        case .finishUpgrade: [.post("/v1/cluster/upgrade", status: 200)]
         case .bootstrap: [.post("/v1/cluster/bootstrap", status: 409)]
         case .confirmClock: [.post("/v1/cluster/clock?now=NOW")]
         case .addMember: [.post("/v1/cluster/members", member, status: 409)]
@@ -125,6 +130,7 @@ struct CutOffRouteTests {
     @Test("answer what they can answer completely, and refuse the rest, both at once")
     func everyRoute() throws {
         let cluster = try VirtualCluster(nodes: 3, timers: "")
+        try cluster.configure([cluster.carrier(201)])
         try cluster.configureWebhook()
         let key = { (digit: Int) in "['\(String(repeating: "\(digit)", count: 64))']" }
         let nodeKeys = cluster.numbers.map { "'\($0)': \(key($0))," }.joined()
@@ -139,10 +145,6 @@ struct CutOffRouteTests {
             try cluster.get("/v1/attempts/va_0/evidence", at: 1).status == 200
         }
         try cluster.addOutcomes(1..<2)
-        try #require(try cluster.open("va_open", at: 1).status == 201)
-        cluster.isolate(1)
-        cluster.replicas.run(for: .seconds(10))
-
         var backup = ""
         func send(_ decision: Decision) throws -> Response {
             let now = RFC3339.string(milliseconds: cluster.replicas.wall(0).milliseconds)
@@ -155,6 +157,10 @@ struct CutOffRouteTests {
                 body: decision.body
             )
         }
+        try #require(try send(.post("/v1/attempts/va_open", VirtualCluster.openBody)).status == 201)
+        cluster.isolate(1)
+        cluster.replicas.run(for: .seconds(10))
+
         // A backup ends last.
         for route in RouteKind.allCases.filter({ $0 != .endBackup }) + [.endBackup] {
             for decision in Decision.all(for: route) {
@@ -165,6 +171,11 @@ struct CutOffRouteTests {
                 #expect(cluster.replicas.now < start.advanced(by: .milliseconds(50)), "\(name)")
                 guard route == .beginBackup else { continue }
                 backup = response.text.part(after: #""backup":""#, before: "\"") ?? ""
+                // It waits 30 s for a comparison of the states.
+                cluster.replicas.run(for: .seconds(20))
+                try eventually("the backup is ready", on: cluster.clock) {
+                    try send(.answers("/v1/backups/BACKUP")).text.contains(#""ready""#)
+                }
             }
         }
     }

@@ -91,6 +91,38 @@ struct CutOffTests {
         #expect(try cluster.feedPage("?since=\(cluster.markTime())", at: 2).items.isEmpty)
     }
 
+    @Test(
+        "does not take a period for whole that has ended only while it was being read",
+        arguments: [2, 4, 6]
+    )
+    func periodEndsDuringScan(afterLoads loads: Int) throws {
+        let cluster = try VirtualCluster(nodes: 3, timers: "")
+        let replicas = cluster.replicas
+        cluster.useDataFiles()
+        try cluster.startAll()
+        try cluster.addOutcomes(0..<300)
+        try cluster.restart(afterSeconds: 0)
+        for attempt in ["va_within", "va_after"] { try cluster.begin(attempt) }
+        let until = RFC3339.string(milliseconds: replicas.wall(0).milliseconds + 1000)
+        let query = "?order=desc&limit=1000&until=\(until)"
+        let reader = try cluster.connect(1)
+        replicas.members[0].holdsLoads = true
+        try reader.send(
+            Wire.request("GET", "/v1/feed" + query, token: cluster.document.tokens.read)
+        )
+        for _ in 0..<loads {
+            replicas.run(for: .milliseconds(20))
+            replicas.releaseReads(0)
+            replicas.members[0].holdsLoads = true
+        }
+        try cluster.cancel("va_within")
+        replicas.run(for: .seconds(1))
+        try cluster.cancel("va_after")
+        replicas.releaseReads(0)
+        let page: FeedPageDocument = try cluster.decode(reader.answer())
+        #expect(page.items.first?.attempt == "va_within" && page.items.count == 301)
+    }
+
     @Test("begins a stream, and ends it without a cursor that it cannot vouch for")
     func newStream() throws {
         let cluster = try runningCluster()

@@ -180,7 +180,7 @@ struct Readers {
                 return .streamEnded
             }
             send(items, upTo: next, exchange, replica, now)
-        } else if isCutOff, claimsNothingNewer(items, next: next, in: feed.range, replica) {
+        } else if isCutOff, items.isEmpty, saysNothingIsNew(feed.range, next: next, replica) {
             throw Problem(.undecided, replica)
         } else if items.isEmpty, exchange.mayWait(at: now) {
             var rest = feed
@@ -206,16 +206,17 @@ struct Readers {
         return .wait
     }
 
-    /// Whether a client would conclude from a page that the cluster has no newer items than this node.
-    private func claimsNothingNewer(
-        _ items: [FeedItem],
+    /// Whether an empty page tells its client that the cluster has no further item.
+    private func saysNothingIsNew(
+        _ range: FeedRange,
         next: UInt64,
-        in range: FeedRange,
         _ replica: borrowing ReplicaNode
-    ) -> Bool {
-        if range.isFinal(count: items.count, in: replica.machine) { return false }
-        return range.isDescending
-            || items.isEmpty && next >= replica.machine.feed(range.stream).count
+    )
+        -> Bool
+    {
+        // `QueryHandler` gives a range with an end only if it has all of it.
+        guard range.until == nil, range.before == nil else { return false }
+        return range.isDescending ? next == 0 : next >= replica.machine.feed(range.stream).count
     }
 
     private func origin(_ replica: borrowing ReplicaNode) -> String {

@@ -247,8 +247,8 @@ function describe(response, text, isWrite) {
   // The API's own words address a program that retries, and a proxy without a working node has none.
   if (type === "urn:verdict:problem:no-quorum" || (!isProblem && response.status === 503)) {
     const effect = isWrite ? "This change may still take effect later, so check before you repeat it. " : "";
-    return `Verdict is unavailable, because too few of its nodes are working. ${effect}`
-      + "Try again in a minute, and tell whoever runs Verdict if this lasts.";
+    return `Verdict is unavailable, because this node reaches too few of the others. ${effect}`
+      + "Try again in a minute, or at another node, and tell whoever runs Verdict if this lasts.";
   }
   if (!isProblem) return `The server responded with status ${response.status}.`;
   return `${title}: ${field ? `${field} ` : ""}${detail}.`;
