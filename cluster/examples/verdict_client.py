@@ -70,7 +70,7 @@ class Verdict:
                 failure = f"{node}: {error}"
             node = self.after(node)
             # Nodes without a majority refuse at once, so pause longer once all have failed.
-            time.sleep(min(0.5, left / 10) if node == first else 0.05)
+            time.sleep(0.25 if node == first else 0.05)
         raise Unavailable(failure)
 
     def cancel(self, attempt: str, opening: dict[str, Any]) -> Any:

@@ -1,3 +1,4 @@
+import Glibc
 package import HTTP
 
 /// Asks one node of a cluster until it fails, and then the next.
@@ -7,6 +8,10 @@ package final class ClusterClient {
     package let nodes: [ClusterFile.Node]
     package let timeout: Duration
     private var position = 0
+    private static let noQuorum = "urn:verdict:problem:no-quorum"
+    /// How long a majority is awaited for each node that lacks one: what a node would wait, unless it is cut off.
+    private static let majorityWait = Duration.seconds(8)
+    private static let retryPause = Duration.milliseconds(500)
     /// How long a long read is extended beyond its timeout.
     private static let longReadLimit = Duration.seconds(120)
 
@@ -22,20 +27,40 @@ package final class ClusterClient {
     ///
     /// Only for requests that may be carried out twice: a node that gave no answer may have done it.
     package func send<Body>(_ endpoint: Endpoint<Body>) throws(CommandFailure) -> Reply<Body> {
-        var failures: [String] = []
-        for _ in nodes {
-            let node = currentNode
-            do throws(CommandFailure) {
-                let reply = try send(endpoint, to: node)
-                if reply.status < 500 { return reply }
-                failures.append("node \(node.node): \(reply.response.problemText)")
-            } catch {
-                guard error.status == .unreachable else { throw error }
-                failures.append(error.message)
+        let start = ContinuousClock.now
+        while true {
+            var failures: [String] = []
+            var patience = Duration.zero
+            for _ in nodes {
+                let node = currentNode
+                do throws(CommandFailure) {
+                    let reply = try send(endpoint, to: node)
+                    if reply.status < 500 { return reply }
+                    failures.append("node \(node.node): \(reply.response.problemText)")
+                    if reply.response.problem?.type == Self.noQuorum {
+                        patience += min(Self.majorityWait, timeout)
+                    }
+                } catch {
+                    guard error.status == .unreachable else { throw error }
+                    failures.append(error.message)
+                }
+                moveToNextNode()
             }
+            guard .now + Self.retryPause < start + patience else {
+                throw CommandFailure(.unreachable, failures.joined(separator: "\n         "))
+            }
+            usleep(useconds_t(Self.retryPause / .microseconds(1)))
+        }
+    }
+
+    /// Moves on to the first node that can commit, if any can; a node that is cut off lacks the newest outcomes.
+    package func preferReadyNode() {
+        guard nodes.count > 1 else { return }
+        for _ in nodes {
+            let reply = try? file.send(.readiness(), to: currentNode, within: .seconds(2))
+            if reply?.status == 200 { return }
             moveToNextNode()
         }
-        throw CommandFailure(.unreachable, failures.joined(separator: "\n         "))
     }
 
     /// Like `send`, for a read that a node without a majority would answer from its old state.
@@ -82,6 +107,11 @@ package final class ClusterClient {
         } catch {
             throw CommandFailure(.unreachable, "node \(node.node) at \(node.http): \(error)")
         }
+    }
+
+    /// Whether a node runs, even if it refuses every request for lack of a majority.
+    package var hasRunningNode: Bool {
+        nodes.contains { (try? file.send(.liveness(), to: $0, within: .seconds(2))) != nil }
     }
 
     /// A refusal counts too: a node that drains or is at its connection limit still finishes its requests.

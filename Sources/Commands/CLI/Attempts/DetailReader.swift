@@ -1,4 +1,5 @@
 import Client
+import Glibc
 import HTTP
 
 /// Reads the details of many decided attempts from one node, and moves to the next node when that one fails.
@@ -6,6 +7,8 @@ final class DetailReader {
     /// Attempts whose requests are on their way; more could fill both ends' buffers.
     private static let window = 32
     private static let rounds = 5
+    /// Nodes without a majority refuse at once, so the rounds alone would end an export in a moment.
+    private static let patience = Duration.seconds(120)
 
     private let client: ClusterClient
     private var pipeline: RequestPipeline?
@@ -15,13 +18,19 @@ final class DetailReader {
     func rows(of items: [FeedPage.Item]) throws(CommandFailure) -> [ExportRows] {
         var rows: [ExportRows] = []
         var failures = 0
+        var firstFailure: ContinuousClock.Instant?
         while rows.count < items.count {
             do throws(CommandFailure) {
                 try read(items[rows.count...], into: &rows)
             } catch {
                 failures += 1
-                guard error.status == .unreachable, failures < Self.rounds * client.nodes.count
-                else { throw error }
+                let since = firstFailure ?? .now
+                firstFailure = since
+                guard error.status == .unreachable else { throw error }
+                if failures >= Self.rounds * client.nodes.count {
+                    guard .now < since + Self.patience, client.hasRunningNode else { throw error }
+                    sleep(1)
+                }
                 pipeline = nil
                 client.moveToNextNode()
             }

@@ -90,6 +90,7 @@ package struct FeedCommand {
     }
 
     private mutating func run() throws(CommandFailure) {
+        client.preferReadyNode()
         while remaining > 0, !cursor.hasPassedEnd, Terminal.isOutputOpen {
             let waits = follows && Clock.wallMilliseconds() < end ?? .max
             let (limit, knewOrigin) = (min(remaining, 1000), cursor.origin != nil)
@@ -117,7 +118,7 @@ package struct FeedCommand {
         }
     }
 
-    /// A follower that has started outlasts an outage.
+    /// A follower outlasts an outage, unless no node runs when it starts.
     private func ask(_ endpoint: Endpoint<FeedPage>, mustCatchUp: Bool) throws(CommandFailure)
         -> Reply<FeedPage>
     {
@@ -126,9 +127,11 @@ package struct FeedCommand {
             do {
                 return try mustCatchUp ? client.sendAfterCatchUp(endpoint) : client.send(endpoint)
             } catch {
-                guard follows, hasStarted else { throw error }
+                guard follows, hasStarted || client.hasRunningNode else { throw error }
                 if !hasWarned {
-                    Terminal.error("verdict: no node responds; retrying\n         \(error.message)")
+                    Terminal.error(
+                        "verdict: no node can be followed; retrying\n         \(error.message)"
+                    )
                 }
                 hasWarned = true
                 sleep(1)
