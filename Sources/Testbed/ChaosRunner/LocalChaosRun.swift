@@ -112,13 +112,18 @@ final class LocalChaosRun: HarnessRun {
         let recovery = try awaitRecovery()
         var facts = RunFacts()
         facts.unexpectedEnds = faults.unexpectedEnds
-        return Judgement(feeds: try file.nodes.map(readFeed), recovery: recovery, facts)
+        let feeds = try file.nodes.map(readFeed)
+        if feeds.allSatisfy({ $0.items.isEmpty && $0.problem == nil }) {
+            progress.say("warning: the feed is empty; run your programs beside this command")
+        }
+        return Judgement(feeds: feeds, recovery: recovery, facts)
     }
 
     private func injectFaults() throws {
         defer { timeline.endAll() }
         let planned = schedule.faults
-        Terminal.error("seed \(settings.seed): \(planned.count) faults in \(settings.seconds) s")
+        let count = planned.count == 1 ? "1 fault" : "\(planned.count) faults"
+        Terminal.error("seed \(settings.seed): \(count) in \(settings.seconds) s")
         Terminal.error(
             schedule.text(of: Set(planned.map(\.number)), from: 0)
         )

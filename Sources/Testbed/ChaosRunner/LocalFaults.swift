@@ -10,16 +10,16 @@ final class LocalFaults: FaultTimeline.Injector {
 
     /// A node, with the number of running faults of each kind, since faults may overlap.
     private final class Node {
-        let number: Int
-        var pid: Int32?
+        /// Has its latest process.
+        var entry: ClusterFile.Node
         var kills = 0
         var pauses = 0
         var cuts = 0
+        var restartAt = ContinuousClock.now
 
-        init(number: Int, pid: Int32?) {
-            self.number = number
-            self.pid = pid
-        }
+        init(_ entry: ClusterFile.Node) { self.entry = entry }
+
+        var number: Int { entry.node }
     }
 
     private let cluster: LocalCluster
@@ -34,7 +34,7 @@ final class LocalFaults: FaultTimeline.Injector {
         self.cluster = cluster
         self.file = file
         self.binary = binary
-        nodes = file.nodes.map { Node(number: $0.node, pid: cluster.process(of: $0)) }
+        nodes = file.nodes.map(Node.init)
     }
 
     var leader: Int? {
@@ -67,29 +67,31 @@ final class LocalFaults: FaultTimeline.Injector {
 
     /// Notices the nodes that have exited by themselves, and starts them again.
     func supervise() {
-        for node in nodes where node.kills == 0 && !isRunning(node) {
-            // A node that exits at every start is reported once, and by the check of the recovery.
+        for node in nodes where node.kills == 0 && node.restartAt <= .now && !isRunning(node) {
             let text = "node \(node.number) has exited; see \(cluster.log(of: node.number))"
-            guard !unexpectedEnds.contains(text) else { continue }
-            unexpectedEnds.append(text)
-            start(node)
+            if !unexpectedEnds.contains(text) { unexpectedEnds.append(text) }
+            // A node that exits at every start must not be started in a tight loop.
+            node.restartAt = .now + .seconds(1)
+            startUnlessRunning(node)
         }
     }
 
     private func isRunning(_ node: Node) -> Bool {
-        guard let pid = node.pid else { return false }
         // A node that this process has started stays a zombie until it is collected.
-        _ = waitpid(pid, nil, WNOHANG)
-        return !commandLine(of: pid).isEmpty
+        if let pid = node.entry.pid { _ = waitpid(pid, nil, WNOHANG) }
+        return cluster.process(of: node.entry) != nil
     }
 
     private func send(_ signal: Int32, to node: Node) {
-        if isRunning(node), let pid = node.pid { Glibc.kill(pid, signal) }
+        if let pid = cluster.process(of: node.entry) { Glibc.kill(pid, signal) }
     }
 
-    private func start(_ node: Node) {
+    private func startUnlessRunning(_ node: Node) {
         attempt { () throws(CommandFailure) in
-            node.pid = try cluster.startDetached(node: node.number, binary: binary)
+            // The user may have started it meanwhile.
+            node.entry = try cluster.load().node(node.number)
+            guard !isRunning(node) else { return }
+            node.entry.pid = try cluster.startDetached(node: node.number, binary: binary)
         }
         // The kernel shows a command line a moment after the start.
         wait(until: { isRunning(node) })
@@ -100,15 +102,11 @@ final class LocalFaults: FaultTimeline.Injector {
         node.kills += 1
         send(SIGKILL, to: node)
         wait(until: { !isRunning(node) })
-        node.pid = nil
     }
 
     private func restart(_ node: Node) {
         node.kills -= 1
-        guard node.kills == 0 else { return }
-        // The user may have started it meanwhile.
-        node.pid = (try? cluster.load().node(node.number)).flatMap(cluster.process)
-        if node.pid == nil { start(node) }
+        if node.kills == 0 { startUnlessRunning(node) }
     }
 
     private func pause(_ node: Node) {

@@ -94,7 +94,7 @@ struct LocalClusterTests {
             ("--settings", "{flow: {}}", "own.json5:1: flow: "),
             (
                 "--settings", "{webhooks: {crm: {url: 'http://127.0.0.1:1/'}}}",
-                "--secrets FILE: webhooks.crm.secrets: is missing"
+                "the file for --secrets: webhooks.crm.secrets: is missing"
             ),
             ("--secrets", "{tokens: {}}", "own.json5:1: tokens: is set by the local cluster"),
             ("--secrets", "{\nclients: {a: {tokens: ['x']}}}", "own.json5:2: clients.a."),

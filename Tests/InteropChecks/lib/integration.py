@@ -57,6 +57,7 @@ def wrong_uses(reader):
     fails(reader, "cluster/add", "create one without --regions")
     fails(reader, "cluster/remove 3", "create one without --regions")
     fails(reader, "cluster/up --settings settings.json5", "applies only to a new one", "--fresh")
+    fails(reader, "cluster/up --fresh --settings secrets.json5", "secrets.json5:2: clients")
     fails(reader, "cluster/chaos --local --rate 5", "--rate 5 does not apply")
     fails(reader, "cluster/chaos --local --faults corrupt", "cannot inject corrupt")
     reader.run("cluster/cut 3")
@@ -67,6 +68,32 @@ def wrong_uses(reader):
     fails(reader, "cluster/chaos --local --data plain", "node 1 is not running")
     reader.run("verdict init --cluster local-real --dir real --node a=127.0.0.1")
     fails(reader, "cluster/chaos --local --data real", "--local breaks no other")
+
+
+def commands_outlast_cuts(reader):
+    """Nodes without a majority refuse at once, which must not end a command that waits for them."""
+    reader.run("verdict local wait && cluster/cut 1 && cluster/cut 2")
+    fails(reader, "timeout 20 cluster/up", "nodes 1 and 2 are cut off", "cluster/heal")
+
+    def refusals(route):
+        pages = "".join(reader.get(node, "/metrics") for node in (1, 2, 3))
+        return sum(map(int, re.findall(rf'^verdict_http_requests_total{{route="{route}".*"503"}} (\d+)', pages, re.M)))
+
+    options = {"cwd": reader.directory, "stdout": subprocess.DEVNULL}
+    follower = subprocess.Popen([VERDICT, "alerts", "--follow"], **options)
+    try:
+        wait_until("the follower is refused again and again", lambda: refusals("alerts") > 6)
+        with subprocess.Popen([VERDICT, "attempt", "open", "va_patient", "--flow", "app"], **options) as opener:
+            wait_until("each node has refused the open", lambda: refusals("open_attempt") > 3)
+            reader.run("cluster/heal")
+        assert opener.returncode == 0 and follower.poll() is None
+    finally:
+        follower.kill()
+        follower.wait()
+    # The first node lacks this outcome.
+    reader.run("verdict local wait && cluster/cut 1 && verdict attempt cancel va_patient --node 2")
+    wait_until("the feed is read elsewhere", lambda: "va_patient" in reader.run("verdict feed"))
+    reader.run("cluster/heal && verdict local wait")
 
 
 def interrupted_chaos(reader):
@@ -141,7 +168,7 @@ os.environ["no_proxy"] = "*"
 with tempfile.TemporaryDirectory(prefix="verdict-interop-") as temporary:
     clone = Reader(Path(temporary).resolve())
     try:
-        for check in (follow_page, killed_relay, wrong_uses, interrupted_chaos, supervised):
+        for check in (follow_page, killed_relay, wrong_uses, commands_outlast_cuts, interrupted_chaos, supervised):
             check(clone)
             print(f"{check.__name__}: ok", flush=True)
         twenty_servers(clone.directory)

@@ -27,7 +27,10 @@ package enum LocalCommands {
         .init(name: "--settings", value: "FILE", help: "JSON5 whose fields replace the sample's"),
         .init(name: "--secrets", value: "FILE", help: "the same for the secrets file"),
         .init(name: "--tls", help: "serve HTTPS, with certificates from DIR/ca.pem"),
-        .init(name: "--checker", help: "add the flow pin, whose digits a checker on P+1000 judges"),
+        .init(
+            name: "--checker",
+            help: "add the checker trial on P+1000, which the sample flow pin asks"
+        ),
         .init(
             name: "--backend",
             value: "PORT",
@@ -139,7 +142,7 @@ package enum LocalCommands {
         summary: "wait until the nodes of a cluster on this machine can commit",
         details: """
             Waits for the nodes to be started, and polls each until it responds with 200. Exits 1 on timeout,
-            or once a node's process has exited or the cluster excludes a node.
+            or once a node's process has exited, or a node is excluded or cut off.
             """,
         options: [
             directory,
@@ -154,6 +157,13 @@ package enum LocalCommands {
         let start = ContinuousClock.now
         cluster.awaitLaunch(of: number, until: start + .seconds(seconds))
         let file = try cluster.load()
+        // Only a chaos run ends its cuts by itself.
+        let isCut = file.relays?.cut.contains { number == nil || number == $0 } == true
+        if isCut, !arguments.has("--alive"), HelperProcess.chaos.pid(in: cluster) == nil,
+            let trouble = cluster.relayTrouble(of: file)
+        {
+            throw CommandFailure(.no, trouble)
+        }
         try cluster.wait(
             for: number.map { number throws(CommandFailure) in [try file.node(number)] }
                 ?? file.nodes,

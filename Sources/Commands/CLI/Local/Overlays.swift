@@ -26,7 +26,7 @@ struct Overlays {
                 }
                 // The other file needs something here, such as a webhook its secret.
                 var finding = finding
-                (finding.file, finding.line) = ("\(kind.rawValue) FILE", nil)
+                (finding.file, finding.line) = ("the file for \(kind.rawValue)", nil)
                 return finding.description
             }
             throw CommandFailure(.usage, "nothing was written:\n" + lines.joined(separator: "\n"))

@@ -63,8 +63,10 @@ enum RegionCommands {
             if let leader = cluster.leader(of: try cluster.load()) { return leader }
             usleep(100_000)
         } while .now < deadline
-        let remedy =
-            cluster.relayTrouble(of: try cluster.load()) ?? "cluster/start starts stopped nodes"
-        throw CommandFailure(.no, "no node leads; \(remedy)")
+        let cuts = cluster.relayTrouble(of: try cluster.load()).map { "\($0); " } ?? ""
+        throw CommandFailure(
+            .no,
+            "no node leads; \(cuts)start or resume any stopped or paused node"
+        )
     }
 }

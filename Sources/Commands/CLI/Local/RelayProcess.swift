@@ -8,8 +8,7 @@ import Relays
 final class RelayProcess {
     private let cluster: LocalCluster
     private let loop: PollLoop
-    private var peerRelays: [Relay] = []
-    private var probeRelays: [Relay] = []
+    private var relays: [Relay] = []
 
     init(_ cluster: LocalCluster) throws(CommandFailure) {
         self.cluster = cluster
@@ -24,10 +23,10 @@ final class RelayProcess {
         do { loop = try PollLoop() } catch { throw CommandFailure(.no, "\(error)") }
         for link in plan.links {
             let node = try file.node(link.to)
-            peerRelays.append(try open(link, at: link.peer, to: SocketAddress(node.peer)?.port))
-            probeRelays.append(try open(link, at: link.http, to: node.origin?.port))
+            relays.append(try open(link, at: link.peer, to: SocketAddress(node.peer)?.port))
+            relays.append(try open(link, at: link.http, to: node.origin?.port))
         }
-        (peerRelays + probeRelays).forEach(matrix.delay)
+        relays.forEach(matrix.delay)
     }
 
     private static func edited(_ cluster: LocalCluster) -> CommandFailure {
@@ -78,16 +77,16 @@ final class RelayProcess {
 
     private func applyCuts() throws(CommandFailure) {
         let cut = try cluster.load().relays?.cut ?? []
-        for relay in peerRelays + probeRelays {
+        for relay in relays {
             let isCut = cut.contains(relay.from) || cut.contains(relay.to)
             guard isCut != relay.isCut else { continue }
             guard isCut else {
-                relay.heal(breaks: false)
+                // Bytes from before the cut would count as very late replies, and lengthen the nodes' timeouts.
+                relay.heal(breaks: true)
                 continue
             }
             relay.cut()
-            // A probe takes an accepted connection as a sign of life.
-            guard probeRelays.contains(where: { $0 === relay }) else { continue }
+            // A probe would take an accepted connection for a sign of life, and a peer for a very slow link.
             do { try relay.dropConnections() } catch { throw CommandFailure(.no, "\(error)") }
         }
         unsafe unlink(cluster.pendingCutsFile)
