@@ -33,7 +33,8 @@ final class Maintenance {
         findings.allow(["node_refused", "node_unreachable"]) { [unowned self] in
             current == .readmission && $0 == subject
         }
-        findings.allowAboutNode(["node_refused"]) { [unowned self] in
+        // It may have queued a callback in the moment before it learned of its exclusion.
+        findings.allowAboutNode(["node_refused", "callbacks_queued"]) { [unowned self] in
             current == .readmission && $0 == subject
         }
         findings.allow(["member_change"]) { [unowned self] _ in current == .replacement }

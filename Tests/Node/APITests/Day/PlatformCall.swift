@@ -51,8 +51,11 @@ final class PlatformCall: DayCall {
         day.agenda.after(day.seconds(0...day.pick([1, 1, 60]))) { [unowned self] in
             try post(statusURL, fields, to: destination(of: statusURL)) { [unowned self] response in
                 // A status callback has no fallback URL, and the warning of its loss describes the last hour.
-                // One that a cut-off node has queued is missed too.
-                if response == nil || response?.headers.first("verdict-pending") == "intake" {
+                // One that a cut-off node has queued is missed too, and a node with a full disk cannot even queue it.
+                let lacksRoom = day.world.storage.hasFullDisk && response?.status != 200
+                if response == nil || lacksRoom
+                    || response?.headers.first("verdict-pending") == "intake"
+                {
                     day.findings.allowForAnHour("calls_unreported")
                 }
             }
