@@ -590,7 +590,7 @@ paths:
         nothing for 60 seconds. It also ends when its node stops serving, or has had no majority for four election
         timeouts. Such a node answers a new stream with 200, and ends it at once.
         A node without a majority answers 503 if its log has not reached since or until. A node that knows that it is
-        cut off also answers 503 instead of waiting, instead of an empty last page, and for order=desc from the end.
+        cut off also answers 503 instead of waiting, and instead of an empty last page.
       security: [{ bearer: [read] }]
       parameters:
         - { name: after, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
@@ -1548,7 +1548,7 @@ components:
       in: query
       description: >-
         Limits all waits of the request together. It cannot extend timers.request_hold_ms or wait. An empty value counts
-        as absent. A read with wait returns its current result at the limit, instead of 503.
+        as absent. A read with wait returns its current result at the limit, unless its node is cut off.
       schema: { type: integer, minimum: 0 }
     prefer:
       name: Prefer
