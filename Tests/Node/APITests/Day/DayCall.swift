@@ -1,7 +1,7 @@
 /// What a person and the oracles know of a call, whether a platform plays it or a team's own IVR.
 protocol DayCall: AnyObject {
-    /// It has gone on at another node, in a way that may lose an entry.
-    var wasMoved: Bool { get }
+    /// It has gone on at another node, or was held by a rebuilding one, which cannot tell an entry from a PIN.
+    var mayHaveLostEntry: Bool { get }
     /// It had moved to its fallback node, which has then stopped too.
     var hasLostBothNodes: Bool { get }
     var hasReachedTarget: Bool { get }

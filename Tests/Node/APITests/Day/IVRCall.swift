@@ -21,7 +21,7 @@ final class IVRCall: DayCall {
     private static let patienceSeconds = 30.0
 
     /// The IVR sends an entry again, so the person never has to.
-    let wasMoved = false
+    let mayHaveLostEntry = false
     let hasLostBothNodes = false
     private(set) var hasReachedTarget = false
     private(set) var endedAt: Double?

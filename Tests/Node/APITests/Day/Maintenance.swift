@@ -16,9 +16,13 @@ final class Maintenance {
     private var current: Procedure? { willSet { day.findings.noteCauses() } }
     /// The node that is being rebuilt, emptied, added, removed or restarted.
     private(set) var subject: Int? { willSet { day.findings.noteCauses() } }
+    /// When a leader was told to rebuild its state.
+    private(set) var leaderRebuilds: [Double] = []
     private var cluster: VirtualCluster { day.cluster }
 
     init(_ day: Day) { self.day = day }
+
+    func isRebuilding(_ node: Int) -> Bool { current == .rebuild && subject == node }
 
     func start() {
         let findings = day.findings
@@ -69,6 +73,9 @@ final class Maintenance {
 
     private func rebuild(_ node: Int, then next: @escaping Agenda.Step) throws {
         subject = node
+        if cluster.replicas.look(node - 1, { $0.isCurrentLeader }) == true {
+            leaderRebuilds.append(day.agenda.now)
+        }
         let restarts = cluster.restarts[node]
         try day.admin.operate("/v1/cluster/rebuild", body: #"{"node":\#(node)}"#, at: node)
         day.agenda.once({ [unowned self] in cluster.restarts[node] != restarts }) {

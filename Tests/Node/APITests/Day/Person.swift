@@ -296,6 +296,12 @@ final class Person {
         return day.world.hadOutage(during: arrivedAt...end)
     }
 
+    /// A leader that is told to rebuild stops serving at once, so it never sends a dial that it has just claimed.
+    private var hasLostDialToRebuild: Bool {
+        isDialled && rings == 0
+            && day.admin.maintenance.leaderRebuilds.contains { (0...1).contains($0 - arrivedAt) }
+    }
+
     /// An outage may end a call before any node has got the report.
     private var isReportAcknowledged: Bool {
         reportingEntry.map { $0 <= call?.acknowledgedEntries ?? 0 } ?? false
@@ -326,13 +332,13 @@ final class Person {
         guard habit.followsPrompts else {
             return expect(states != ["verified"], .nobodyPassesUnasked)
         }
-        guard !hasMetOutage, call?.hasLostBothNodes != true else { return }
+        guard !hasMetOutage, !hasLostDialToRebuild, call?.hasLostBothNodes != true else { return }
         expect(
             states == ["verified"] && (flow == .otp || call?.hasReachedTarget == true),
             .followerPasses
         )
         expect(
-            rightEntries <= 1 || call?.wasMoved == true,
+            rightEntries <= 1 || call?.mayHaveLostEntry == true,
             .typedOnce
         )
     }

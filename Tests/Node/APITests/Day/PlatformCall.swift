@@ -7,7 +7,7 @@ final class PlatformCall: DayCall {
     private static let repeatPercent = 15
     private static let gatherTimeoutSeconds = 10.0
 
-    private(set) var wasMoved = false
+    var mayHaveLostEntry: Bool { wasMoved || wasEntryHeldByRebuild }
     private(set) var hasLostBothNodes = false
     private(set) var hasReachedTarget = false
     private(set) var endedAt: Double?
@@ -19,6 +19,8 @@ final class PlatformCall: DayCall {
     private let fallbackURL, statusURL: String
     private let react: (_ document: String) throws -> Reaction
     private var node = 0
+    private var wasMoved = false
+    private var wasEntryHeldByRebuild = false
 
     /// `react` is the person, who hears a document that gathers keys.
     init(
@@ -78,6 +80,9 @@ final class PlatformCall: DayCall {
             }
             if fields["Digits"] != nil { acknowledgedEntries += 1 }
             isEntryHeld = response.isHold && url.contains("step=")
+            if isEntryHeld, day.admin.maintenance.isRebuilding(node) {
+                wasEntryHeldByRebuild = true
+            }
             if response.isHold, let target = response.redirect.map(destination) {
                 day.expect(
                     !day.world.hasSeenDeath(of: target, from: node),
