@@ -83,6 +83,9 @@ package struct ClusterFacts: Sendable {
     var voters: [Node] { nodes.filter(\.isVoter) }
     var majority: Int { voters.count / 2 + 1 }
     var reachesMajority: Bool { voters.count(where: \.isReachable) >= majority }
+    var isObserverBehind: Bool {
+        leader != nil && nodes.contains { $0.number == observer && $0.isCaughtUp == false }
+    }
 
     /// No node that responds belongs to a cluster.
     var isUnfounded: Bool {

@@ -83,8 +83,8 @@ extension Diagnosis {
                 )
             )
         }
-        // A node that is cut off has outdated webhook states, and the others may be delivering.
-        guard cluster.reachesMajority else { return found }
+        // A node that is cut off or behind has outdated webhook states, and the others may be delivering.
+        guard cluster.reachesMajority, !cluster.isObserverBehind else { return found }
         if let finding = waitingItems(in: cluster) { found.append(finding) }
         return found
             + cluster.webhooks.flatMap { webhook in

@@ -151,6 +151,17 @@ struct DiagnosisTests {
         #expect(codes(cluster).filter { $0.hasPrefix("critical") } == ["critical no_majority"])
     }
 
+    @Test("a node that is behind does not judge webhooks, but one that sees another behind does")
+    mutating func webhooksAtLaggingNode() {
+        cluster.webhooks = [ClusterFacts.Webhook(name: "crm")]
+        cluster.webhooks[0].awaitingReload = 1
+        cluster.nodes[2].isCaughtUp = false
+        cluster.observer = 2
+        #expect(codes(cluster).sorted() == ["warning node_behind", "warning reload_needed"])
+        cluster.observer = 3
+        #expect(codes(cluster) == ["warning node_behind"])
+    }
+
     @Test("a webhook's counts from a response may be negative or at their maximum")
     mutating func impossibleCounts() {
         cluster.webhooks = [ClusterFacts.Webhook(name: "crm")]
