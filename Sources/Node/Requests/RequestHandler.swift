@@ -7,50 +7,6 @@ package import Verification
 /// It chooses between the local state, ReadIndex, the log and the intake. The caller authenticates, calls `admit`, parses,
 /// calls `start`, and renders the reply. It stores the handler while the request waits.
 package struct RequestHandler {
-    package enum Operation {
-        case open(IncomingOpen)
-        /// Makes the local state current, and restarts the request; see `mustCatchUp`.
-        case catchUp
-        /// For an attempt that is unknown here: restarts the request once the local state is current, or refuses it.
-        case awaitAttempt
-        /// Includes polls.
-        case callback(IncomingCallback)
-        /// Asks for another call.
-        case dial(key: String, DialTerms, Origin)
-        case attempt(isLocal: Bool)
-        case timeline(isLocal: Bool)
-    }
-
-    package enum Kind: Sendable {
-        case open
-        /// A callback, or a request for another call.
-        case change
-        case read
-    }
-
-    /// What a node would refuse a request for, although it may only be behind the cluster.
-    package enum Doubt: Sendable {
-        case levelTooLow
-        /// Another node, with another configuration, may have opened the attempt just now.
-        case configuration
-        case noFeedOrigin
-    }
-
-    /// What the replica reported on the request's context.
-    package enum Event {
-        case loaded(isReady: Bool)
-        case chunkRead([UInt8])
-        case read(isReady: Bool)
-        case completed(Completion.Result)
-        /// These two come from the caller; a result is `right`, `wrong`, `failed` or `notSent`.
-        case checked(DigitsEntry, error: String = "")
-        case timePassed
-
-        package init(_ load: LoadCompletion) {
-            self = load.chunk.map(Event.chunkRead) ?? .loaded(isReady: load.isReady)
-        }
-    }
-
     private enum Read { case attempt, timeline, existence, poll, level }
 
     private enum State {
@@ -645,13 +601,6 @@ package struct RequestHandler {
             else { return .reply(.unavailable(result == .timedOut ? .diskStalled : .intakeFull)) }
             return submit(.callback(callback), as: id, &replica, now)
         }
-    }
-}
-
-extension Instant {
-    /// The time until this deadline; zero once it has passed.
-    func timeLeft(at now: Instant) -> Duration {
-        now < self ? .nanoseconds(nanoseconds(since: now)) : .zero
     }
 }
 
