@@ -117,6 +117,8 @@
                 position += taken
                 guard taken == left else {
                     state = .fixedBody(left: left - taken)
+                    // The rest may be long in coming, and the body has these bytes now.
+                    reclaim()
                     return .needsMore
                 }
                 return finish()
