@@ -83,6 +83,11 @@ final class VirtualCluster: TestCluster {
     /// The nodes that start from now on have room for so many flow definitions.
     func limitFlows(to count: Int) { sizes.maxFlows = count }
 
+    /// The nodes that start from now on have so many bytes for open attempts, and this margin for their callbacks.
+    func limitOpenMemory(to bytes: Int, margin: Int = 1 << 28) {
+        sizes.openMemory = (bytes, margin)
+    }
+
     /// Founds the cluster at a level that is not served.
     func startBelowFloor(at level: FeatureLevel = .belowFloor) throws {
         supportedLevel = level

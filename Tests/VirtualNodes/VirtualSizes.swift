@@ -6,6 +6,8 @@ import Verification
 struct VirtualSizes {
     var maxFlows = VerificationLimits().flows
     var usesDataFiles = false
+    /// The limit for open attempts and the margin beyond it, in bytes.
+    var openMemory: (limit: Int, margin: Int)?
 
     func apply(to replica: inout ReplicaConfiguration) {
         let journal = replica.journal
@@ -19,6 +21,9 @@ struct VirtualSizes {
         replica.journal.segmentSpan = journal.segmentSpan
         replica.limits.feedPage = 4
         replica.limits.flows = maxFlows
+        if let openMemory {
+            (replica.state.openBytes, replica.state.minOpenMarginBytes) = openMemory
+        }
         guard usesDataFiles else { return }
         replica.state.checkpointAttempts = 10
         replica.state.cacheBytes = 0

@@ -42,6 +42,8 @@ package func replicaConfiguration(
         max(0, configuration.journalSegmentBytes - configuration.journalReserveBytes) + 1 << 20
     replica.state.checkpointBytes = configuration.state.checkpointBytes
     replica.state.checkpointAttempts = configuration.state.checkpointAttempts
+    replica.state.checkpointRewrittenBytes = configuration.state.checkpointBytes / 2
+    replica.state.openBytes = configuration.state.openBytes
     replica.state.cacheBytes = configuration.state.cacheBytes
     replica.state.index.minRecords = configuration.state.indexAfterRecords
     replica.state.retention = configuration.state.retention

@@ -142,6 +142,11 @@ package struct RequestHandler {
             guard replica.clusterRoom(at: now) == .enough else {
                 return .reply(.unavailable(.diskFull))
             }
+            if replica.openMemory != .enough, replica.machine.state(of: attempt) == nil {
+                // A 507 promises that nothing was recorded, and another node may have opened the attempt just now.
+                return hasCheckedLevel
+                    ? .reply(.unavailable(.memoryFull)) : read(.level, &replica, now)
+            }
             // An attempt keeps the level of its open, and this node may not have applied the activation yet.
             if mustCatchUp(.levelTooLow, replica) { return read(.level, &replica, now) }
             // Nobody awaits a definition's result, and a full log never gets room again.
@@ -177,6 +182,9 @@ package struct RequestHandler {
             if replica.isErased(attempt) { return .reply(.refused(.dialConflict(.decided))) }
             guard replica.clusterRoom(at: now) == .enough else {
                 return .reply(.unavailable(.diskFull))
+            }
+            if replica.openMemory == .exhausted, !isTerminal(&replica) {
+                return .reply(.unavailable(.memoryFull))
             }
             return submit(.dial(DialCommand(again, of: attempt, origin: origin)), &replica, now)
         case .attempt(let isLocal):
@@ -377,6 +385,9 @@ package struct RequestHandler {
             let step = queue(callback, late, maySubmit: true, &replica, now)
         {
             return step
+        }
+        if replica.openMemory == .exhausted, replica.machine.mayGrowOpenAttempt(callback) {
+            return .reply(.unavailable(.memoryFull))
         }
         if sender == .notification, replica.isWithoutQuorum(at: now),
             let step = queue(callback, nil, &replica, now)

@@ -66,6 +66,8 @@ package enum Unavailability: Hashable, Sendable {
     case diskStalled
     case diskFull
     case intakeFull
+    /// Open attempts have used up their memory; see `OpenMemory`.
+    case memoryFull
     /// This node lacks the attempt's checker, or cannot reach it while another node can.
     case noChecker
     /// This node has not applied the oldest feature level that it serves.

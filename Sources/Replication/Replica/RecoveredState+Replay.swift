@@ -20,14 +20,17 @@ extension RecoveredState {
     ) throws(JournalError) {
         let last = log.hardState.commitIndex
         // Of no use where there was no room for the checkpoint before: then memory has to do.
-        var unsettled = 0
+        var unsettled = (attempts: 0, bytes: 0)
         while machine.appliedIndex.number < last.number {
             for entry in try nextEntries(on: &disk) where entry.index <= last {
-                let changed = machine.dirtyCount - unsettled
-                if configuration.state.isMuch(bytes: appliedBytes, attempts: changed) {
+                if configuration.state.isMuch(
+                    bytes: appliedBytes,
+                    attempts: machine.dirtyCount - unsettled.attempts,
+                    rewrittenBytes: machine.memoryUse.rewrittenBytes - unsettled.bytes
+                ) {
                     try makeCheckpoint(on: &disk)
                     appliedBytes = 0
-                    unsettled = machine.dirtyCount
+                    unsettled = (machine.dirtyCount, machine.memoryUse.rewrittenBytes)
                 }
                 try store.loadRecords(for: entry, into: &machine, from: &disk)
                 ReplicaNode.replay(entry, into: &machine, &counters, &intake)

@@ -198,9 +198,9 @@ extension RecoveredState {
             through: known
         ) { entry in
             if entry.kind == .configuration { membership = entry.membership ?? membership }
-            guard stateFault == nil,
-                !configuration.state.isMuch(bytes: bytes, attempts: machine.dirtyCount)
-            else { return }
+            guard stateFault == nil, !configuration.state.isMuch(bytes: bytes, in: machine) else {
+                return
+            }
             bytes += entry.cost
             guard waiting.isEmpty, isLoaded(entry, machine) else {
                 waiting.append(entry)
@@ -216,11 +216,16 @@ extension RecoveredState {
             machine = empty(configuration)
             waiting = []
         }
+        bytes -= waiting.reduce(0) { $0 + $1.cost }
         for entry in waiting {
+            // A small entry can load a large record. `catchUp` replays the rest, with checkpoints.
+            if configuration.state.isMuch(bytes: bytes, in: machine) { break }
+            bytes += entry.cost
             try store.loadRecords(for: entry, into: &machine, from: &disk)
             ReplicaNode.replay(entry, into: &machine, &counters, &intake)
             machine.evict(keeping: configuration.state.cacheBytes)
         }
+        waiting = []
         var start = RecoveredState(
             log: log,
             store: store,

@@ -25,6 +25,8 @@ package struct ReplicaConfiguration: Sendable {
     package var repeatReportInterval: Duration = .seconds(1)
     /// Different repeated callbacks counted between two reports, at most; see `RepeatLedger`.
     package var maxRepeatItems: Int = 100_000
+    /// Attempts in one report that other nodes may have to read from disk, while all later entries wait.
+    package var maxEvictedRepeats = 32
     package var state = StateSettings()
     /// Peers are pinged this often.
     package var pingInterval: Duration = .milliseconds(500)
@@ -65,6 +67,12 @@ package struct ReplicaConfiguration: Sendable {
         package var checkpointBytes = 64 * 1024 * 1024
         /// Changed attempts after which it is made, too.
         package var checkpointAttempts = 100_000
+        /// The memory of stored, decided attempts that have changed again, after which it is made, too.
+        package var checkpointRewrittenBytes = 32 * 1024 * 1024
+        /// The memory of open attempts beyond which this node refuses opens.
+        package var openBytes = 1024 * 1024 * 1024
+        /// Callbacks may grow open attempts beyond `openBytes` by a quarter of it, and at least by this much.
+        package var minOpenMarginBytes = 256 * 1024 * 1024
         /// Bytes of entries applied by a replica whose state differs, after which that is built anew without being asked for.
         package var quarantinedBytes = 512 * 1024 * 1024
         /// Changed attempts after which it is, too.
@@ -103,9 +111,15 @@ package struct ReplicaConfiguration: Sendable {
         package init() {}
 
         /// Whether a start has replayed as much as it may without a checkpoint.
-        func isMuch(bytes: Int, attempts: Int) -> Bool {
+        func isMuch(bytes: Int, attempts: Int, rewrittenBytes: Int) -> Bool {
             bytes / checkpointsReplayed >= checkpointBytes
                 || attempts / checkpointsReplayed >= checkpointAttempts
+                || rewrittenBytes / checkpointsReplayed >= checkpointRewrittenBytes
+        }
+
+        func isMuch(bytes: Int, in machine: borrowing StateMachine) -> Bool {
+            let rewritten = machine.memoryUse.rewrittenBytes
+            return isMuch(bytes: bytes, attempts: machine.dirtyCount, rewrittenBytes: rewritten)
         }
     }
 

@@ -4,8 +4,8 @@ internal import Store
 package import Verification
 
 extension ReplicaNode {
-    /// Entries applied in one turn, at most, so that a backlog does not hold the loop.
-    static var maxAppliedPerTurn: Int { 2048 }
+    /// Entries applied in one call, at most, so that a backlog does not hold the loop.
+    private static var maxAppliedAtOnce: Int { 128 }
 
     /// Starts collecting the attempts that entries decide, for `takeDecisions`.
     package mutating func watchDecisions() {
@@ -29,7 +29,7 @@ extension ReplicaNode {
     ///
     /// - Returns: whether some are left.
     package mutating func applyCommitted(at now: Instant) -> Bool {
-        var budget = ReplicaNode.maxAppliedPerTurn
+        var budget = ReplicaNode.maxAppliedAtOnce
         isApplyBlocked = health.isStateUseless
         // They would fill the memory until another state is here.
         if health.isStateUseless { raft.applied(through: raft.commitIndex) }
@@ -39,7 +39,7 @@ extension ReplicaNode {
             let entries = raft.entries(
                 from: appliedIndex.next,
                 through: raft.commitIndex,
-                maxBytes: 1 << 20
+                maxBytes: 1 << 16
             )
             for entry in entries.prefix(budget) {
                 isApplyBlocked = !loader.prepare(entry, &store, &machine) {

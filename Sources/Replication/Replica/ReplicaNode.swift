@@ -469,7 +469,8 @@ package struct ReplicaNode: ~Copyable {
         compareStates(at: now)
         // Scarce disk space is kept for the entries that decide attempts.
         if clusterRoom(at: now) == .enough, !health.isStateUseless {
-            proposer.reportRepeatsIfDue(at: now)
+            let maxEvicted = checkpointer.isBehind(machine) ? 0 : configuration.maxEvictedRepeats
+            proposer.reportRepeatsIfDue(maxEvicted: maxEvicted, machine, at: now)
         }
         maintainData(at: now)
     }

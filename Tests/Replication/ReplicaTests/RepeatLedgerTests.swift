@@ -37,6 +37,22 @@ struct RepeatLedgerTests {
         #expect(ledger.takeReport().map(\.count) == [2, 1])
     }
 
+    @Test("deferred repeats are reported faster before they would be dropped")
+    func deferred() {
+        var ledger = RepeatLedger(maxItems: 1000)
+        var reported = 0
+        for round in 0..<20 {
+            for number in 0..<200 {
+                ledger.note(RepeatLedgerTests.callback("a\(round)-\(number)", "k", at: 1))
+            }
+            let count = ledger.takeReport(maxEvicted: 10) { _ in true }.count
+            if round < 3 { #expect(count == 10) }
+            reported += count
+        }
+        #expect(ledger.dropped == 0 && reported + ledger.count == 4000)
+        #expect(ledger.takeReport(maxEvicted: 0) { _ in true }.isEmpty)
+    }
+
     @Test("a whole report of the longest names fits into an entry")
     func longest() throws {
         var ledger = RepeatLedger(maxItems: 5000)

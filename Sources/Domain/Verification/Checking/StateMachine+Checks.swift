@@ -71,6 +71,7 @@ extension StateMachine {
             moment: moment
         )
         attempts[position].checks.add(request)
+        measure(position)
         updateChecks(of: position, ending: open?.endsAt, starting: request.endsAt)
         if attempts[position].checksDeadline != nil {
             deadlines.set(attempts[position].deadline, of: position)

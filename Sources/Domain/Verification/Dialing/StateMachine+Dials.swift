@@ -71,6 +71,7 @@ extension StateMachine {
             }
             if let refusal = admitRedial(of: position, terms) { return .refused(refusal) }
             attempts[position].redial(key: key, terms, by: command.origin, at: moment)
+            measure(position)
             applied = .dialled(isNew: true, dial: attempts[position].dialing?.newest.number ?? 0)
         case .claim(let dial, _, _) where state == .open && lock(ofAttemptAt: position) != nil:
             _ = attempts[position].finish(

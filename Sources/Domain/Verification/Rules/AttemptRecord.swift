@@ -227,12 +227,6 @@ struct AttemptRecord: Sendable {
         isCompact = true
     }
 
-    /// Roughly what it takes in memory, in bytes.
-    var memoryCost: Int {
-        640 + 2 * bytes + 320
-            * (callbacks.count + checks.requests.count + (dialing?.dials.count ?? 0))
-    }
-
     /// Counts an open of the same meaning.
     mutating func countRepeatedOpen(_ origin: Origin) {
         _ = openRepeats.add(origin, after: self.origin.request)

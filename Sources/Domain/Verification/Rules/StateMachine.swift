@@ -309,6 +309,7 @@ package struct StateMachine: ~Copyable {
         }
         attempts.openOrder.remove(ordinal: attempts[position].ordinal)
         trackDial(of: position)
+        measure(position)
         counters.decide(attempts[position].state)
         newlyDecided?.append(attempts[position].id)
         observe(\.decidedEvent, of: position)
@@ -378,6 +379,7 @@ package struct StateMachine: ~Copyable {
         willChange(position)
         deadlines.set(attempts.read(position) { $0.deadline }, of: position)
         counters.open()
+        measure(position)
         foldAttempt(at: position)
         return .opened(isNew: true, attempts.read(position) { $0.openedView })
     }
@@ -447,6 +449,7 @@ package struct StateMachine: ~Copyable {
         case .decided(let decision, let isCounted):
             if isCounted { counters.count(decision.disposition) }
             if attempts[position].state != state { noteDecision(of: position) }
+            if attempts[position].state == .open { measure(position) }
             indexIfNamed(newCall, of: position)
             // The checker has judged the guess, even if the attempt was decided meanwhile.
             let isLateGuess = callback.entry == .wrong && decision.disposition == .late
@@ -521,6 +524,20 @@ package struct StateMachine: ~Copyable {
         return look(callback.attempt) { record -> Decision? in
             record.isCompact ? nil : record.lateDecision(on: callback, limits: limits)
         } ?? nil
+    }
+
+    /// Whether a callback would be recorded in an open attempt and might leave it open.
+    ///
+    /// Right and wrong digits get the same answer, or a refusal that rests on this would be a free guess.
+    package func mayGrowOpenAttempt(_ callback: Callback) -> Bool {
+        let claim = EventTable.claim(
+            of: callback.event,
+            outcome: callback.outcome,
+            digitsAreRight: false
+        )
+        return look(callback.attempt) {
+            $0.state == .open && (claim == nil || $0.position(of: callback.key) != nil)
+        } ?? false
     }
 
     /// The answer to an open that is known here with the same meaning, without the log.

@@ -2,29 +2,28 @@
 ///
 /// It keeps only hashes, and the slab has the IDs: a dictionary would hash and compare each ID again as it grows.
 struct AttemptIndex: Sendable {
-    private var slots = SettledIndex()
+    private var slots = PositionIndex()
 
     func position(of id: AttemptID, _ hash: UInt64, in slab: borrowing AttemptSlab) -> Int? {
         var found: Int?
-        slots.forEachResident(hash) { if slab[$0].id == id { found = $0 } }
+        slots.forEach(hash) { if slab[$0].id == id { found = $0 } }
         return found
     }
 
-    func contains(_ id: ArraySlice<UInt8>, _ hash: UInt64, in slab: borrowing AttemptSlab) -> Bool {
-        var isFound = false
-        slots.forEachResident(hash) {
-            if slab[$0].id.text.utf8.elementsEqual(id) { isFound = true }
-        }
-        return isFound
+    func position(of id: ArraySlice<UInt8>, _ hash: UInt64, in slab: borrowing AttemptSlab) -> Int?
+    {
+        var found: Int?
+        slots.forEach(hash) { if slab[$0].id.text.utf8.elementsEqual(id) { found = $0 } }
+        return found
     }
 
     mutating func insert(_ hash: UInt64, at position: Int) {
-        slots.insertResident(hash, at: position)
+        slots.insert(hash, at: position)
     }
 
     /// Does nothing if the attempt at that position is not in the index.
     mutating func remove(_ hash: UInt64, at position: Int) {
-        _ = slots.removeResident(hash, at: position)
+        slots.remove(hash, at: position)
     }
 }
 
@@ -43,6 +42,7 @@ struct Residence: Sendable {
     var cost: UInt32 = 0
     /// Not evicted before the state machine's clock of turns is beyond this.
     var keptUntil: UInt64 = 0
+    var share = MemoryUse.Share()
     var freeze = Freeze.none
     /// Changed since the newest checkpoint began.
     var isDirty = false

@@ -52,6 +52,7 @@ extension StateMachine {
             attempts.residences[Int(position)].freeze = .waiting
         }
         paging.isFreezing = true
+        paging.memoryUse.beginCheckpoint()
         paging.freezing = Freezing(
             positions: positions,
             unsettled: positions.count + index.beginCheckpoint(),
@@ -159,6 +160,7 @@ extension StateMachine {
     package mutating func abandonCheckpoint() {
         guard paging.isFreezing else { return }
         index.endCheckpoint(isAbandoned: true)
+        paging.memoryUse.abandonCheckpoint()
         let positions = paging.freezing.positions
         paging.isFreezing = false
         paging.freezing = Freezing()

@@ -15,6 +15,7 @@ struct Paging: Sendable {
     /// Clean decided attempts in memory, and what they cost.
     var cachedCount = 0
     var cachedBytes = 0
+    var memoryUse = MemoryUse()
     /// Where the clock's hand stands.
     var hand = 0
     /// Counts calls of `evict`; some thousand a second, which 32 bits would hold for weeks.
@@ -188,9 +189,8 @@ extension StateMachine {
         guard mayNeedLoads else { return }
         if let id = Command.attemptID(in: payload) {
             let hash = self.hash(id)
-            guard hasUnloaded(attempt: hash), !positions.contains(id, hash, in: attempts) else {
-                return
-            }
+            guard hasUnloaded(attempt: hash), positions.position(of: id, hash, in: attempts) == nil
+            else { return }
             unloaded(hash, into: &places)
         } else if Command.isRepeats(payload), let command = try? Command(decoding: payload),
             case .repeats(let batch) = command
@@ -254,6 +254,7 @@ extension StateMachine {
             deadlines.set(record.deadline, of: position)
             attempts.openOrder.insert(position, ordinal: record.ordinal)
             trackDial(of: position)
+            measure(position)
         } else {
             cache(position)
         }
@@ -282,6 +283,9 @@ extension StateMachine {
         attempts.residences[position].isDirty = true
         paging.dirty.append(UInt32(position))
         uncache(position)
+        if attempts[position].verdict != nil {
+            paging.memoryUse.addRewritten(bytes: attempts.read(position) { $0.memoryCost })
+        }
     }
 
     /// Positions of what has changed since they were taken last, for a machine that makes no checkpoints.

@@ -106,7 +106,11 @@ final class ResponseRenderer {
             problem.detail += ", and the attempt does not name this client as its opener"
             throw problem.audited(as: .missingScope)
         case .tooLarge(let limit): throw .tooLarge("the command has more than \(limit) bytes")
-        case .unavailable(let reason, _): throw Problem(reason, replica)
+        case .unavailable(let reason, _):
+            if reason == .memoryFull {
+                metrics.refused(.tooManyAttempts(limit: replica.machine.limits.attempts))
+            }
+            throw Problem(reason, replica)
         }
     }
 

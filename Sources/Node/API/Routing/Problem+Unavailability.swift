@@ -26,6 +26,7 @@ extension Problem {
                 .diskFull(retryAfter: 5, leader: leader, isOwn: replica.diskRoom == .none)
             // An excluded node queues nothing, however much space it has.
             case .intakeFull: exclusion ?? .intakeFull(retryAfter: 5, leader: leader)
+            case .memoryFull: .memoryFull(retryAfter: 5, leader: leader)
             }
     }
 

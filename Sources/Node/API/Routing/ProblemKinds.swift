@@ -404,6 +404,15 @@ extension Problem {
         )
     }
 
+    static func memoryFull(retryAfter: UInt32, leader: UInt32?) -> Problem {
+        busy(
+            .tooManyAttempts,
+            "open attempts have used up their memory; retry when some are decided, or raise state.open_mib",
+            retryAfter,
+            leader: leader
+        )
+    }
+
     /// It shares the type of `notWaiting`, because the list of types in responses cannot grow.
     static func alreadyFounded(exclusion: String?) -> Problem {
         Problem(

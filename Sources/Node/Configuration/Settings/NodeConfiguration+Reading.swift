@@ -312,6 +312,7 @@ extension NodeConfiguration.State {
             100...100_000_000,
             default: checkpointAttempts
         )
+        openBytes = fields.integer("open_mib", 1...1_048_576, default: 1024) * 1024 * 1024
         cacheBytes = fields.integer("cache_mib", 0...1_048_576, default: 128) * 1024 * 1024
         indexAfterRecords = fields.integer(
             "index_after_records",

@@ -79,6 +79,8 @@ package struct NodeConfiguration: Sendable {
         package var checkpointBytes = 64 * 1024 * 1024
         /// Changed attempts after which a checkpoint is made, too.
         package var checkpointAttempts = 100_000
+        /// The memory of open attempts beyond which opens are refused, in bytes.
+        package var openBytes = 1024 * 1024 * 1024
         /// What decided attempts that are on disk may take in memory, in bytes.
         package var cacheBytes = 128 * 1024 * 1024
         /// New records in the data files after which an index file is written.

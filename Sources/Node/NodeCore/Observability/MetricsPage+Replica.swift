@@ -197,6 +197,11 @@ extension MetricsPage {
             metrics.stateBytesWritten
         )
         text.gauge(
+            "verdict_open_attempts_bytes",
+            "Estimated memory of open attempts, which state.open_mib limits.",
+            replica.machine.memoryUse.openBytes
+        )
+        text.gauge(
             "verdict_attempts_resident",
             "Attempts in memory.",
             replica.machine.residentCount

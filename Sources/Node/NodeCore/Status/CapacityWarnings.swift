@@ -27,6 +27,12 @@ enum CapacityWarnings {
         let open = Int(replica.machine.counters.attempts(in: .open))
         watch(open, of: limits.attempts, "open attempts", remedy: "shorten expires_in")
         watch(
+            replica.machine.memoryUse.openBytes,
+            of: configuration.state.openBytes,
+            "bytes of memory for open attempts",
+            remedy: "shorten expires_in, or raise state.open_mib"
+        )
+        watch(
             replica.machine.flowCount,
             of: limits.flows,
             "flow definitions",

@@ -115,7 +115,7 @@ extension IntakeJournal {
         nextNumber = max(nextNumber, number + 1)
         // Otherwise it is a second time in this file.
         guard places[number] != sequence else { return }
-        if let older = places.updateValue(sequence, forKey: number) {
+        if let older = places.move(number, to: sequence) {
             olderPlaces[number, default: []].append(older)
         }
         guard let file = files.lastIndex(where: { $0.sequence == sequence }) else { return }

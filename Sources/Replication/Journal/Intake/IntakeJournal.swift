@@ -44,7 +44,7 @@ package struct IntakeJournal: Sendable {
     var nextSequence: UInt64 = 1
     var nextNumber: UInt64 = 1
     /// Where each record that is not done stands; looked up only.
-    var places: [UInt64: UInt64] = [:]
+    var places = RecordFiles()
     /// Older files that have a record as well; looked up only.
     ///
     /// Each start writes again what it finds, and may end before that is durable, though the next one can read it: the older
@@ -120,7 +120,7 @@ package struct IntakeJournal: Sendable {
             case .taken(let number, _):
                 // Of an earlier run, and written again.
                 forget(number)
-                places[number] = files[file].sequence
+                _ = places.move(number, to: files[file].sequence)
                 files[file].live += 1
             case .done(let number): forget(number)
             }
@@ -138,7 +138,7 @@ package struct IntakeJournal: Sendable {
     }
 
     mutating func forget(_ number: UInt64) {
-        guard let sequence = places.removeValue(forKey: number) else { return }
+        guard let sequence = places.remove(number) else { return }
         isDone(in: sequence)
         for older in olderPlaces.removeValue(forKey: number) ?? [] { isDone(in: older) }
     }

@@ -8,28 +8,26 @@ internal import Verification
 /// an attempt now: if so they go to the log once more.
 extension Intake {
     /// A question in vain means that another attempt's record is like this one's, by its hash.
-    private static let maxQuestions = 8
+    private static let maxQuestions: UInt8 = 8
 
     /// The entry with this request ID was applied, and found no attempt.
     ///
     /// - Returns: its place in the request table, if it was submitted.
     mutating func refused(_ request: RequestID) -> UInt64? {
-        guard let number = byRequest[request], let record = records[number], !record.isRefused
+        guard let position = queue.position(of: request), let record = queue[position],
+            !record.isRefused
         else { return nil }
-        if record.mayBeProposed { readyCount -= 1 }
-        if record.sequence != nil { submittedBytes -= Intake.cost(of: record) }
-        records[number]?.sequence = nil
-        records[number]?.isRefused = true
-        records[number]?.isAsked = false
+        queue.update(position) { ($0.isSubmitted, $0.isRefused, $0.isAsked) = (false, true, false) }
+        refusedPositions.append(position)
         refusedCount += 1
-        return record.sequence
+        return endSubmission(of: record, at: position)
     }
 
     var hasRefused: Bool { refusedCount > 0 }
 
     /// A linearizable read begins.
     mutating func ask() {
-        for number in refusedNumbers { records[number]?.isAsked = true }
+        for position in refusedPositions { queue.update(position) { $0.isAsked = true } }
     }
 
     /// The read may be served.
@@ -43,24 +41,24 @@ extension Intake {
         _ exists: (AttemptID) -> Bool
     ) -> [(callback: Callback, waiting: [Waiter])] {
         var givenUp: [(callback: Callback, waiting: [Waiter])] = []
-        for number in refusedNumbers {
-            guard let record = records[number], record.isAsked else { continue }
-            if exists(record.callback.attempt), record.questions < Intake.maxQuestions {
-                records[number]?.isRefused = false
-                records[number]?.questions += 1
+        for position in refusedPositions.sorted() {
+            guard let record = queue[position], record.isAsked else { continue }
+            let callback = record.callback
+            if exists(callback.attempt), record.questions < Intake.maxQuestions {
+                queue.update(position) {
+                    $0.isRefused = false
+                    $0.questions += 1
+                }
                 refusedCount -= 1
-                if records[number]?.mayBeProposed == true { readyCount += 1 }
+                unsubmittedFrom = min(unsubmittedFrom, position)
+                if queue[position]?.mayBeProposed == true { readyCount += 1 }
                 continue
             }
-            if record.isOnDisk { done.append((number, index)) }
-            givenUp.append((record.callback, record.waiting))
-            forget(number)
+            if record.isOnDisk { done.append((record.number, index)) }
+            givenUp.append((callback, takeWaiters(position)))
+            forget(position)
         }
+        refusedPositions = refusedPositions.filter { queue[$0]?.isRefused == true }
         return givenUp
-    }
-
-    private var refusedNumbers: [UInt64] {
-        guard refusedCount > 0 else { return [] }
-        return queue[head...].filter { records[$0]?.isRefused == true }
     }
 }

@@ -8,37 +8,8 @@ internal import Verification
 /// takes, and called done when an entry with that ID is applied. Whether a callback is counted once is the
 /// state machine's to say, which knows the ID; that none is lost is this one's.
 struct Intake {
-    struct Record {
-        let callback: Callback
-        var stage = Stage.waiting
-        /// Its place in the request table while it is proposed or forwarded.
-        var sequence: UInt64?
-        /// When this process took it in; nil if it found it.
-        var since: Instant?
-        /// Who waits for it to become durable.
-        var waiting: [Waiter] = []
-        /// Received again since.
-        var repeats: UInt32 = 0
-        var lastRepeatAt = WallTime(milliseconds: 0)
-        /// The log had the same callback under another request before this one was acknowledged.
-        var isRepeat = false
-        let bytes: Int
-        /// Something of it may be on the disk.
-        var isOnDisk = false
-        /// An earlier process may have acknowledged it: it is given up for nothing, and need not be durable once
-        /// more before it is proposed.
-        var isRestored = false
-        /// The log has it, and found no attempt by then; whether there is one now is asked.
-        var isRefused = false
-        /// That question was begun when nobody had been told since that it is taken in.
-        var isAsked = false
-        /// How often it was.
-        var questions = 0
+    typealias Record = IntakeQueue.Record
 
-        var mayBeProposed: Bool {
-            sequence == nil && !isRefused && (stage == .durable || isRestored)
-        }
-    }
     enum Stage: Hashable {
         case waiting
         /// In the batch under way.
@@ -52,37 +23,41 @@ struct Intake {
         /// Set when it is told.
         var isRepeat = false
     }
-    private struct Key: Hashable {
-        var attempt: AttemptID
-        var key: CallbackKey
+    /// A record that is proposed or forwarded, and not applied yet.
+    private struct Submission {
+        /// Its place in the request table.
+        let sequence: UInt64
+        let mayBeEvicted: Bool
     }
 
     private(set) var journal: IntakeJournal
-    /// Looked up, or walked in the order of `queue`.
-    var records: [UInt64: Record] = [:]
-    var byRequest: [RequestID: UInt64] = [:]
-    private var byKey: [Key: UInt64] = [:]
-    /// Numbers of records in the order in which they were taken in; some may be done, and those before
-    /// `head` are.
-    var queue: [UInt64] = []
-    var head = 0
-    private var toWrite: [IntakeItem] = []
+    var queue = IntakeQueue()
+    /// Who waits for a record to become durable, by its position.
+    private var waiters: [Int: [Waiter]] = [:]
+    private var submissions: [Int: Submission] = [:]
+    /// The positions of the records that the next batches write.
+    private var toWrite: ArraySlice<Int> = []
     /// What was found on the disk, until it is written again; after what is new, and not before `retryFullDiskAt`
     /// where there was no room for it.
-    private var toRewrite: [IntakeItem] = []
+    private var toRewrite: ArraySlice<Int> = []
     private var waitsForRoom = false
     /// By when somebody waits for which record, in the order of time; some have been told.
-    private var deadlines: [(at: Instant, number: UInt64)] = []
+    private var deadlines: [(at: Instant, position: Int)] = []
     /// Records that are not needed any more once a restart applies the entry that they came to.
     var done: [(number: UInt64, at: LogIndex)] = []
     /// What the batch under way writes.
-    private var underWay: [IntakeItem] = []
+    private var underWay: (records: [Int], done: [UInt64]) = ([], [])
     private var batchNumber: UInt64 = 0
-    private(set) var bytes = 0
-    /// What the records cost that are proposed or forwarded and not applied yet.
-    var submittedBytes = 0
+    /// What the submitted records cost.
+    private var submittedBytes = 0
+    /// The submitted records whose attempts other nodes may have to read from disk.
+    private var submittedEvicted = 0
     /// Those that may be proposed.
     var readyCount = 0
+    /// All records before this position are submitted or refused.
+    var unsubmittedFrom = 0
+    /// The positions of the refused records; some may be done.
+    var refusedPositions: [Int] = []
     var refusedCount = 0
     private(set) var isWriting = false
     private var wantsNewFile = false
@@ -90,26 +65,29 @@ struct Intake {
     private var isFlushDue = false
     private var retryFullDiskAt: Instant
     private var rereader: IntakeRereader
+    private let startedAt: Instant
+    /// Reused for encoding.
+    private var scratch: [UInt8] = []
     /// A linearizable read is in flight, to confirm that refused records have no attempt.
     private(set) var isConfirming = false
 
     init(_ journal: IntakeJournal, at now: Instant) {
         self.journal = journal
+        startedAt = now
         retryFullDiskAt = now
         rereader = IntakeRereader(journal.unread, at: now)
     }
 
-    var count: Int { records.count }
-    var isDrained: Bool { records.isEmpty && rereader.isDone }
+    var count: Int { queue.count }
+    var bytes: Int { queue.bytes }
+    var isDrained: Bool { count == 0 && rereader.isDone }
     var diskBytes: Int { journal.diskBytes }
 
     /// When the oldest record was received.
-    var oldest: WallTime? { firstNumber.flatMap { records[$0]?.callback.origin.receivedAt } }
+    var oldest: WallTime? { queue.first?.callback.origin.receivedAt }
 
-    /// Since when it has been here, by the clock of this process; nil if that began with it.
-    var oldestSince: Instant? { firstNumber.flatMap { records[$0]?.since } }
-
-    private var firstNumber: UInt64? { queue[head...].first { records[$0] != nil } }
+    /// Since when it has been here, by the clock of this process.
+    var oldestSince: Instant? { queue.first?.since }
 
     /// Queues records that were found on the disk; returns notices for the operator.
     mutating func restore(_ records: [IntakeJournal.IntakeRecord]) -> [Notice] {
@@ -130,62 +108,61 @@ struct Intake {
     /// It is written again: what a process reads may be what an earlier one wrote and could not make
     /// durable.
     private mutating func restore(_ number: UInt64, _ callback: Callback, payload: [UInt8]) {
-        var record = Record(callback: callback, bytes: payload.count)
+        var record = Record(callback, encoded: payload, number: number, since: startedAt)
         record.isOnDisk = true
         record.isRestored = true
-        add(number, record)
         readyCount += 1
-        toRewrite.append(.taken(number: number, payload: payload))
-    }
-
-    private mutating func add(_ number: UInt64, _ record: Record) {
-        bytes += record.bytes
-        byRequest[record.callback.origin.request] = number
-        // A record that could not be read for a while comes after newer ones.
-        let key = Key(attempt: record.callback.attempt, key: record.callback.key)
-        byKey[key] = max(byKey[key] ?? number, number)
-        queue.append(number)
-        records[number] = record
+        toRewrite.append(queue.append(record))
     }
 
     /// The record that holds a key.
-    func record(of callback: Callback) -> (number: UInt64, callback: Callback, isDurable: Bool)? {
-        guard
-            let number = byKey[Key(attempt: callback.attempt, key: callback.key)],
-            let record = records[number]
-        else { return nil }
-        return (number, record.callback, record.stage == .durable)
+    func record(of callback: Callback) -> (position: Int, callback: Callback, isDurable: Bool)? {
+        queue.match(callback).map {
+            ($0.position, $0.callback, queue[$0.position]?.stage == .durable)
+        }
     }
 
     func callbacks(of attempts: Set<AttemptID>) -> [Callback] {
-        queue[head...].compactMap { number in
-            records[number].flatMap { attempts.contains($0.callback.attempt) ? $0.callback : nil }
+        // Decoding every record of a full intake would stall the node.
+        let ids = Set(attempts.map { ArraySlice($0.text.utf8) })
+        return queue.positions.compactMap { position in
+            guard let record = queue[position], let id = Command.attemptID(in: record.command),
+                ids.contains(id)
+            else { return nil }
+            return record.callback
         }
     }
 
     /// Takes a callback in, which becomes durable with one of the next batches.
     mutating func take(_ callback: Callback, waiter: Waiter) {
+        scratch.removeAll(keepingCapacity: true)
+        Command.callback(callback).encode(into: &scratch)
+        // An array that grew to its size would waste up to half of its memory.
         var command: [UInt8] = []
-        Command.callback(callback).encode(into: &command)
+        command.reserveCapacity(scratch.count)
+        command += scratch
         let number = journal.takeNumber()
-        add(number, Record(callback: callback, since: waiter.since, bytes: command.count))
-        wait(waiter, for: number)
-        toWrite.append(.taken(number: number, payload: command))
+        let record = Record(callback, encoded: command, number: number, since: waiter.since)
+        let position = queue.append(record)
+        wait(waiter, for: position)
+        toWrite.append(position)
     }
 
     /// The same callback was received again.
-    mutating func repeated(_ number: UInt64, at time: WallTime, waiter: Waiter?) {
-        records[number]?.repeats += 1
-        records[number]?.lastRepeatAt = time
-        wait(waiter, for: number)
+    mutating func repeated(_ position: Int, at time: WallTime, waiter: Waiter?) {
+        queue.update(position) {
+            $0.repeats += 1
+            $0.lastRepeatAt = time
+        }
+        wait(waiter, for: position)
     }
 
     /// Someone else is told that a record is taken in, at once or when it is durable.
-    mutating func wait(_ waiter: Waiter?, for number: UInt64) {
-        records[number]?.isAsked = false
+    mutating func wait(_ waiter: Waiter?, for position: Int) {
+        queue.update(position) { $0.isAsked = false }
         guard let waiter else { return }
-        records[number]?.waiting.append(waiter)
-        deadlines.append((waiter.deadline, number))
+        waiters[position, default: []].append(waiter)
+        deadlines.append((waiter.deadline, position))
     }
 
     // MARK: Disk
@@ -230,24 +207,32 @@ struct Intake {
         var items: [IntakeItem] = []
         var size = 0
         let limit = journal.maxBatchBytes
-        if rewrites {
-            Intake.takeItems(from: &toRewrite, noting: &records, into: &items, &size, limit: limit)
-        } else {
-            Intake.takeItems(from: &toWrite, noting: &records, into: &items, &size, limit: limit)
+        underWay = ([], [])
+        while let position = rewrites ? toRewrite.first : toWrite.first {
+            // What is applied already needs no record.
+            if let record = queue[position] {
+                guard size + record.command.count + 16 <= limit else { break }
+                size += record.command.count + 16
+                queue.update(position) { ($0.stage, $0.isOnDisk) = (.writing, true) }
+                items.append(.taken(number: record.number, payload: record.command))
+                underWay.records.append(position)
+            }
+            if rewrites { toRewrite.removeFirst() } else { toWrite.removeFirst() }
         }
-        var count = 0
+        // An empty slice would keep its whole array.
+        if toWrite.isEmpty { toWrite = [] }
+        if toRewrite.isEmpty { toRewrite = [] }
         for (number, index) in done {
             guard index <= known, size + 16 <= limit else { break }
             size += 16
-            count += 1
             items.append(.done(number: number))
+            underWay.done.append(number)
         }
-        done.removeFirst(count)
+        done.removeFirst(underWay.done.count)
         guard !items.isEmpty else { return nil }
         if wantsNewFile { journal.closeFile() }
         wantsNewFile = false
         isFlushDue = false
-        underWay = items
         isWriting = true
         batchNumber += 1
         return DiskBatch(number: batchNumber, operations: journal.append(items))
@@ -261,48 +246,24 @@ struct Intake {
         done.insert((0, .zero), at: 0)
     }
 
-    /// Moves to a batch what fits into it.
-    private static func takeItems(
-        from list: inout [IntakeItem],
-        noting records: inout [UInt64: Record],
-        into items: inout [IntakeItem],
-        _ size: inout Int,
-        limit: Int
-    ) {
-        var count = 0
-        for item in list {
-            // What is applied already needs no record.
-            guard case .taken(let number, let payload) = item, records[number] != nil else {
-                count += 1
-                continue
-            }
-            let more = payload.count + 16
-            guard size + more <= limit else { break }
-            size += more
-            count += 1
-            records[number]?.stage = .writing
-            records[number]?.isOnDisk = true
-            items.append(item)
-        }
-        list.removeFirst(count)
-    }
-
     /// The batch under way is durable.
     ///
     /// - Returns: who waited for it.
     mutating func written(_ number: UInt64) -> [Waiter] {
         invariant(isWriting && number == batchNumber, "intake batch \(number) is not under way")
         isWriting = false
-        var waiters: [Waiter] = []
-        for case .taken(let number, _) in underWay {
-            guard let record = records[number] else { continue }
-            records[number]?.stage = .durable
+        var told: [Waiter] = []
+        for position in underWay.records {
+            guard let record = queue[position] else { continue }
             if !record.isRestored, !record.isRefused { readyCount += 1 }
-            if !record.waiting.isEmpty { records[number]?.isAsked = false }
-            waiters += takeWaiters(number)
+            let waiting = takeWaiters(position)
+            queue.update(position) {
+                $0.stage = .durable
+                if !waiting.isEmpty { $0.isAsked = false }
+            }
+            told += waiting
         }
-        underWay = []
-        return waiters
+        return told
     }
 
     /// The batch under way found no room: its records are not taken in, but for those that were found on the disk,
@@ -313,41 +274,29 @@ struct Intake {
         invariant(isWriting && number == batchNumber, "intake batch \(number) is not under way")
         isWriting = false
         journal.foundNoRoom()
-        var waiters: [Waiter] = []
-        var put: [(number: UInt64, at: LogIndex)] = []
-        var kept: [IntakeItem] = []
+        var told: [Waiter] = []
+        var kept: [Int] = []
         // What is new is told at once; the rest waits where it is.
-        for item in underWay + toWrite {
-            switch item {
-            case .taken(let number, _):
-                waiters += takeWaiters(number)
-                if records[number]?.isRestored == true {
-                    records[number]?.stage = .waiting
-                    kept.append(item)
-                } else {
-                    forget(number)
-                }
-            case .done(let number): put.append((number, .zero))
+        for position in underWay.records + toWrite {
+            told += takeWaiters(position)
+            if queue[position]?.isRestored == true {
+                queue.update(position) { $0.stage = .waiting }
+                kept.append(position)
+            } else {
+                forget(position)
             }
         }
-        done.insert(contentsOf: put, at: 0)
+        done.insert(contentsOf: underWay.done.map { ($0, .zero) }, at: 0)
         toWrite = []
-        toRewrite.insert(contentsOf: kept, at: 0)
+        toRewrite = ArraySlice(kept + toRewrite)
         waitsForRoom = true
         retryFullDiskAt = retryAt
-        underWay = []
-        return waiters
+        return told
     }
 
-    private mutating func takeWaiters(_ number: UInt64) -> [Waiter] {
-        guard let record = records[number] else { return [] }
-        records[number]?.waiting = []
-        return Intake.told(record)
-    }
-
-    private static func told(_ record: Record) -> [Waiter] {
-        var waiting = record.waiting
-        for at in waiting.indices { waiting[at].isRepeat = record.isRepeat }
+    mutating func takeWaiters(_ position: Int) -> [Waiter] {
+        guard var waiting = waiters.removeValue(forKey: position) else { return [] }
+        for at in waiting.indices { waiting[at].isRepeat = queue[position]?.isRepeat == true }
         return waiting
     }
 
@@ -357,14 +306,11 @@ struct Intake {
     ///
     /// - Returns: whether that is the one in the log, since what is held here was acknowledged before.
     mutating func meets(_ callback: Callback) -> Bool {
-        guard !records.isEmpty,
-            let number = byKey[Key(attempt: callback.attempt, key: callback.key)],
-            let record = records[number],
-            record.callback.origin.request != callback.origin.request,
-            record.callback.hasMeaning(of: callback)
+        guard let (position, held) = queue.match(callback, excluding: callback.origin.request),
+            held.hasMeaning(of: callback), let record = queue[position]
         else { return false }
         if record.stage == .durable || record.isRestored { return true }
-        records[number]?.isRepeat = true
+        queue.update(position) { $0.isRepeat = true }
         return false
     }
 
@@ -373,10 +319,10 @@ struct Intake {
         let due = deadlines.firstIndex { $0.at > now } ?? deadlines.count
         guard due > 0 else { return [] }
         var expired: [Waiter] = []
-        for (_, number) in deadlines[..<due] {
-            guard let record = records[number], !record.waiting.isEmpty else { continue }
-            expired += record.waiting.filter { $0.deadline <= now }
-            records[number]?.waiting.removeAll { $0.deadline <= now }
+        for (_, position) in deadlines[..<due] {
+            guard let waiting = waiters[position] else { continue }
+            expired += waiting.filter { $0.deadline <= now }
+            waiters[position] = waiting.filter { $0.deadline > now }
         }
         deadlines.removeFirst(due)
         return expired
@@ -384,30 +330,70 @@ struct Intake {
 
     // MARK: Into the log
 
+    struct Ready {
+        let position: Int
+        let command: [UInt8]
+        let mayBeEvicted: Bool
+    }
+
     /// Records that may be proposed, oldest first: so many that those under way come to no
     /// more than `bytes`, but at least one.
-    func ready(bytes limit: Int) -> [(number: UInt64, callback: Callback)] {
-        var bytes = submittedBytes
+    ///
+    /// A small callback can make every node load a large attempt, so only `maxEvicted` such records are under way.
+    mutating func ready(
+        bytes limit: Int,
+        maxEvicted: Int,
+        mayBeEvicted: (_ command: [UInt8]) -> Bool
+    ) -> [Ready] {
+        var (bytes, evicted) = (submittedBytes, submittedEvicted)
         guard readyCount > 0, bytes < limit else { return [] }
-        var ready: [(number: UInt64, callback: Callback)] = []
-        for number in queue[head...] {
+        var ready: [Ready] = []
+        unsubmittedFrom = max(unsubmittedFrom, queue.positions.lowerBound)
+        for position in unsubmittedFrom..<queue.positions.upperBound {
             guard ready.count < readyCount else { break }
-            guard let record = records[number], record.mayBeProposed else { continue }
+            guard let record = queue[position], !record.isSubmitted, !record.isRefused else {
+                if position == unsubmittedFrom { unsubmittedFrom += 1 }
+                continue
+            }
+            guard record.mayBeProposed else { continue }
             bytes += Intake.cost(of: record)
             guard bytes <= limit || (ready.isEmpty && submittedBytes == 0) else { break }
-            ready.append((number, record.callback))
+            let isEvicted = mayBeEvicted(record.command)
+            if isEvicted {
+                guard evicted < maxEvicted else { break }
+                evicted += 1
+            }
+            ready.append(
+                Ready(position: position, command: record.command, mayBeEvicted: isEvicted)
+            )
         }
         return ready
     }
 
     /// As a leader counts it among what its peers forward.
-    static func cost(of record: Record) -> Int { record.bytes + Entry.headerCost }
+    private static func cost(of record: Record) -> Int { record.command.count + Entry.headerCost }
 
-    mutating func submitted(_ number: UInt64, as sequence: UInt64) {
-        guard let record = records[number] else { return }
-        records[number]?.sequence = sequence
+    mutating func submitted(_ ready: Ready, as sequence: UInt64) {
+        guard let record = queue[ready.position] else { return }
+        queue.update(ready.position) { $0.isSubmitted = true }
+        submissions[ready.position] = Submission(
+            sequence: sequence,
+            mayBeEvicted: ready.mayBeEvicted
+        )
         readyCount -= 1
         submittedBytes += Intake.cost(of: record)
+        if ready.mayBeEvicted { submittedEvicted += 1 }
+    }
+
+    /// Stops counting a record as ready or as submitted, because the log has it.
+    ///
+    /// - Returns: its place in the request table, if it was submitted.
+    mutating func endSubmission(of record: Record, at position: Int) -> UInt64? {
+        if record.mayBeProposed { readyCount -= 1 }
+        guard let submission = submissions.removeValue(forKey: position) else { return nil }
+        submittedBytes -= Intake.cost(of: record)
+        if submission.mayBeEvicted { submittedEvicted -= 1 }
+        return submission.sequence
     }
 
     mutating func startConfirming() {
@@ -419,7 +405,6 @@ struct Intake {
 
     /// What became of the record that an applied entry is of.
     struct Applied {
-        var callback: Callback
         /// Its place in the request table, if it was submitted.
         var sequence: UInt64?
         var waiting: [Waiter]
@@ -431,31 +416,23 @@ struct Intake {
     ///
     /// - Returns: what is to be done about it; nil if the intake does not hold it.
     mutating func applied(_ request: RequestID, at index: LogIndex) -> Applied? {
-        guard let number = byRequest[request], let record = records[number] else { return nil }
-        if record.sequence != nil { submittedBytes -= Intake.cost(of: record) }
-        if record.mayBeProposed { readyCount -= 1 }
-        if record.isOnDisk { done.append((number, index)) }
-        forget(number)
+        guard let position = queue.position(of: request), let record = queue[position] else {
+            return nil
+        }
+        if record.isOnDisk { done.append((record.number, index)) }
+        defer { forget(position) }
         return Applied(
-            callback: record.callback,
-            sequence: record.sequence,
-            waiting: Intake.told(record),
+            sequence: endSubmission(of: record, at: position),
+            waiting: takeWaiters(position),
             repeats: record.repeats,
             lastRepeatAt: record.lastRepeatAt
         )
     }
 
-    mutating func forget(_ number: UInt64) {
-        guard let record = records.removeValue(forKey: number) else { return }
-        if record.isRefused { refusedCount -= 1 }
-        bytes -= record.bytes
-        byRequest[record.callback.origin.request] = nil
-        let key = Key(attempt: record.callback.attempt, key: record.callback.key)
-        if byKey[key] == number { byKey[key] = nil }
-        // Done nearly in order.
-        while head < queue.count, records[queue[head]] == nil { head += 1 }
-        guard head > 1024 || head == queue.count, head > queue.count / 2 else { return }
-        queue.removeFirst(head)
-        head = 0
+    /// Removes a record whose waiters have been taken.
+    mutating func forget(_ position: Int) {
+        if queue[position]?.isRefused == true { refusedCount -= 1 }
+        queue.remove(at: position)
+        if refusedCount == 0 { refusedPositions.removeAll() }
     }
 }

@@ -10,6 +10,8 @@ package struct IntakeLimits: Hashable, Sendable {
     package var age = Duration.seconds(24 * 3600)
     /// Bytes of one of its files.
     package var fileSize = 1024 * 1024
+    /// Records on their way to the log whose attempts may have to be read from disk.
+    package var maxEvictedUnderWay = 1024
     package init() {}
 }
 
@@ -137,17 +139,17 @@ extension ReplicaNode {
                 by: min(configuration.intakeHold, maxHold ?? configuration.intakeHold)
             )
         )
-        if let (number, held, isDurable) = intake.record(of: callback) {
+        if let (position, held, isDurable) = intake.record(of: callback) {
             guard held.hasMeaning(of: callback) else { return .refused(.heldDifferently) }
             // What was submitted before may be counted as a repeat by the log.
             if id == nil {
                 intake.repeated(
-                    number,
+                    position,
                     at: callback.origin.receivedAt,
                     waiter: isDurable ? nil : waiter
                 )
             } else {
-                intake.wait(isDurable ? nil : waiter, for: number)
+                intake.wait(isDurable ? nil : waiter, for: position)
             }
             let isRepeat = held.origin.request != id
             return isDurable
@@ -155,7 +157,7 @@ extension ReplicaNode {
         }
         let limits = configuration.intake
         // Not by the wall clock, which may have been set right since.
-        let age = intake.count == 0 ? 0 : now.nanoseconds(since: intake.oldestSince ?? startedAt)
+        let age = now.nanoseconds(since: intake.oldestSince ?? now)
         guard intake.bytes + callback.variableBytes + 64 <= limits.bytes,
             // Each is there twice, and has its sectors to itself.
             intake.diskBytes <= 4 * limits.bytes + 2 * limits.fileSize,
@@ -209,8 +211,13 @@ extension ReplicaNode {
     /// Hands what is durable to the log, if that takes something.
     mutating func drainIntake(at now: Instant) {
         guard canCommit, !isBelowFloor else { return }
-        for (number, callback) in intake.ready(bytes: maxIntakeUnderWay) {
-            intake.submitted(number, as: proposer.enqueue(.callback(callback), at: now))
+        let maxEvicted =
+            checkpointer.isBehind(machine) ? 0 : configuration.intake.maxEvictedUnderWay
+        let ready = intake.ready(bytes: maxIntakeUnderWay, maxEvicted: maxEvicted) {
+            machine.mayBeEvicted(attemptOf: $0)
+        }
+        for record in ready {
+            intake.submitted(record, as: proposer.enqueue(encoded: record.command, at: now))
         }
     }
 

@@ -85,11 +85,15 @@ struct Proposer: ~Copyable {
 
     /// Queues a command that no client awaits; it is sent until `finish` gets the returned number.
     mutating func enqueue(_ command: Command, at now: Instant) -> UInt64 {
+        enqueue(encoded: command.encoded(), at: now)
+    }
+
+    mutating func enqueue(encoded command: [UInt8], at now: Instant) -> UInt64 {
         let sequence = requests.takeSequence()
         requests.append(
             RequestTable.Request(
                 sequence: sequence,
-                command: command.encoded(),
+                command: command,
                 definition: nil,
                 context: nil,
                 submittedAt: now,
@@ -299,20 +303,26 @@ struct Proposer: ~Copyable {
 
     mutating func dropRepeats(of attempts: Set<AttemptID>) { ledger.drop(attempts) }
 
-    mutating func reportRepeatsIfDue(at now: Instant) {
+    mutating func reportRepeatsIfDue(
+        maxEvicted: Int,
+        _ machine: borrowing StateMachine,
+        at now: Instant
+    ) {
         guard nextReportAt <= now else { return }
-        reportRepeats(at: now)
+        reportRepeats(maxEvicted: maxEvicted, machine, at: now)
         // With a backlog, the next report follows as soon as this one is applied.
         nextReportAt = ledger.isEmpty ? now.advanced(by: reportInterval) : now
     }
 
     /// Starts the next report unless one is in flight.
-    mutating func reportRepeats(at now: Instant) {
+    mutating func reportRepeats(maxEvicted: Int, _ machine: borrowing StateMachine, at now: Instant)
+    {
         guard report == nil, !ledger.isEmpty else { return }
+        let items = ledger.takeReport(maxEvicted: maxEvicted) { machine.mayBeEvicted($0) }
+        guard !items.isEmpty else { return }
         let id = RequestID(node: node.number, incarnation: incarnation, sequence: nextReportNumber)
         nextReportNumber += 1
-        let batch = RepeatBatch(request: id, items: ledger.takeReport())
-        report = (id, enqueue(.repeats(batch), at: now))
+        report = (id, enqueue(.repeats(RepeatBatch(request: id, items: items)), at: now))
     }
 
     mutating func reportApplied(_ id: RequestID) {

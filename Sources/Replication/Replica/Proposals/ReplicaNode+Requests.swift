@@ -151,7 +151,9 @@ extension ReplicaNode {
     }
 
     /// Reports the repeats counted so far at once rather than in time; for an orderly stop.
-    package mutating func reportRepeats(at now: Instant) { proposer.reportRepeats(at: now) }
+    package mutating func reportRepeats(at now: Instant) {
+        proposer.reportRepeats(maxEvicted: RepeatLedger.maxItemsPerReport, machine, at: now)
+    }
 
     /// Whether repeats counted here are not known to be in the log yet.
     package var hasUnreportedRepeats: Bool { proposer.hasUnreportedRepeats }

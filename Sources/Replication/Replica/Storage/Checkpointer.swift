@@ -56,6 +56,15 @@ struct Checkpointer {
         return isRequested || isDueForUpkeep(store, machine) || machine.hasShorterRetention
             || appliedBytes >= settings.checkpointBytes
             || machine.dirtyCount >= settings.checkpointAttempts
+            || machine.memoryUse.rewrittenBytes >= settings.checkpointRewrittenBytes
+    }
+
+    /// Whether stored attempts change faster than the running checkpoint frees their memory.
+    ///
+    /// The node then holds back its own changes of such attempts. It never does so without a running checkpoint,
+    /// since a full disk or a state comparison may keep one from starting.
+    func isBehind(_ machine: borrowing StateMachine) -> Bool {
+        isRunning && machine.memoryUse.rewrittenBytes >= settings.checkpointRewrittenBytes
     }
 
     func isDueForUpkeep(_ store: borrowing StateStore, _ machine: borrowing StateMachine) -> Bool {
@@ -86,18 +95,20 @@ struct Checkpointer {
 
     /// Does a slice of the work; returns whether more can be done at once.
     mutating func step(_ store: inout StateStore, _ machine: inout StateMachine) -> Bool {
+        // With the usual slices, a backlog of entries would fill the memory faster than this frees it.
+        let slices = isBehind(machine) ? 4 : 1
         switch phase {
         case .idle, .writing: return false
         case .encoding:
             guard store.wantsRecords else { return false }
-            let isComplete = machine.encodeCheckpoint(maxBytes: settings.encodedPerTurn)
+            let isComplete = machine.encodeCheckpoint(maxBytes: slices * settings.encodedPerTurn)
             store.write(machine.takeEncoded(), into: &written)
             if isComplete {
                 store.sealCheckpoint()
                 phase = .writing
             }
         case .relocating(let next):
-            let end = min(next + settings.settledPerTurn, written.count)
+            let end = min(next + slices * settings.settledPerTurn, written.count)
             store.settle(written[next..<end], in: &machine)
             phase = .relocating(next: end)
             if end == written.count {

@@ -19,6 +19,8 @@ import Verification
 final class NodeLoop {
     /// Nanoseconds of an iteration for new requests; however many come, peers and timers are served too.
     private static let requestTime: UInt64 = 20_000_000
+    /// Nanoseconds of an iteration for applying committed entries.
+    private static let applyTime: UInt64 = 10_000_000
 
     let node: Node
     let tls: NodeTLS
@@ -142,6 +144,7 @@ final class NodeLoop {
         ServiceManager.notify(.ready)
         node.start(&replica)
         performActions()
+        Allocator.growAhead()
         while true {
             try poller.wait(nanoseconds: timeout(), into: &events)
             readClocks()
@@ -209,7 +212,14 @@ final class NodeLoop {
         switch step {
         case .replica(.replicate), .replica(.driveIndex): replicaTime += runTimed()
         case .replica(.apply):
-            let time = runTimed()
+            // An entry's cost varies a hundredfold, so time limits a backlog's share of the iteration.
+            var time: UInt64 = 0
+            var before: LogIndex
+            repeat {
+                before = replica.appliedIndex
+                time += runTimed()
+            } while time < Self.applyTime && before < replica.appliedIndex
+                && replica.appliedIndex < replica.raft.commitIndex
             node.metrics.applyTime.observe(nanoseconds: time)
         case .replica(.runReplica):
             let time = replicaTime + runTimed()

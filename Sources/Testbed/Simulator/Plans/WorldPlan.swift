@@ -307,6 +307,7 @@ package struct WorldPlan: Sendable {
         state.checkpointsReplayed = slices.pick([1, .max, .max, .max])
         state.deadlinesPerTurn = slices.pick([1, 1, 3, 1000])
         state.quarantinedAttempts = slices.pick([30, 500_000, 500_000])
+        state.checkpointRewrittenBytes = slices.pick([1, 5000, 1 << 25, 1 << 25])
         state.index = IndexPolicy(seed: seed)
         settleStory()
     }

@@ -52,6 +52,9 @@ extension World {
         replica.scrubInterval = .nanoseconds(Int64(plan.scrubInterval))
         replica.intake.fileSize = 4096
         replica.intake.bytes = plan.requestHold / WorldPlan.second % 3 == 0 ? 2048 : 256 * 1024
+        if !host.run.isMultiple(of: 2) {
+            (replica.intake.maxEvictedUnderWay, replica.maxEvictedRepeats) = (4, 4)
+        }
         replica.placement = plan.placement
         replica.timing = plan.timing
         if isTieBreaker(host), let timeout = plan.regions?.tieBreakerTimeout {
