@@ -23,8 +23,8 @@ package struct RequestHandler {
     }
 
     package private(set) var incoming: IncomingCallback?
-    /// Whether the cluster's feature level is known for this request.
-    private var hasCheckedLevel = false
+    /// Whether a linearizable read has brought this node up to date for this request.
+    private var hasCaughtUp = false
     private let attempt: AttemptID
     private let context: UInt64
     private let arrivedAt: Instant
@@ -72,7 +72,7 @@ package struct RequestHandler {
     package func mustCatchUp(_ doubt: Doubt, _ replica: borrowing ReplicaNode)
         -> Bool
     {
-        guard !hasCheckedLevel else { return false }
+        guard !hasCaughtUp else { return false }
         return switch doubt {
         case .levelTooLow: !replica.isFullyUpgraded
         case .configuration: replica.machine.state(of: attempt) == nil
@@ -93,7 +93,7 @@ package struct RequestHandler {
         }
         if kind != .read, replica.isBelowFloor {
             // A new or emptied node may only be behind.
-            return hasCheckedLevel ? .reply(.unavailable(.belowFloor)) : read(.level, &replica, now)
+            return hasCaughtUp ? .reply(.unavailable(.belowFloor)) : read(.level, &replica, now)
         }
         // An open is first checked for the flow that it asks for.
         return load(for: nil, &replica, now) ?? (kind == .open ? nil : refuseFlow(&replica))
@@ -143,9 +143,7 @@ package struct RequestHandler {
                 return .reply(.unavailable(.diskFull))
             }
             if replica.openMemory != .enough, replica.machine.state(of: attempt) == nil {
-                // A 507 promises that nothing was recorded, and another node may have opened the attempt just now.
-                return hasCheckedLevel
-                    ? .reply(.unavailable(.memoryFull)) : read(.level, &replica, now)
+                return refuseForMemory(after: .level, &replica, now)
             }
             // An attempt keeps the level of its open, and this node may not have applied the activation yet.
             if mustCatchUp(.levelTooLow, replica) { return read(.level, &replica, now) }
@@ -157,7 +155,7 @@ package struct RequestHandler {
             }
             return submit(.open(open.command), definition: open.flow, &replica, now)
         case .catchUp: return read(.level, &replica, now)
-        case .awaitAttempt: return hasCheckedLevel ? notFound(replica) : read(.level, &replica, now)
+        case .awaitAttempt: return hasCaughtUp ? notFound(replica) : read(.level, &replica, now)
         case .callback(let incoming):
             let isPoll = incoming.command.event == .poll
             maxHold = incoming.maxHold
@@ -173,7 +171,7 @@ package struct RequestHandler {
                 return .reply(.dialled(attempt, known, isNew: false))
             }
             guard let flow = replica.machine.flow(of: attempt) else {
-                return hasCheckedLevel
+                return hasCaughtUp
                     ? .reply(.notFound(.unknownAttempt)) : read(.level, &replica, now)
             }
             guard let again = DialCommand.Action.again(key: key, terms, in: flow) else {
@@ -182,9 +180,6 @@ package struct RequestHandler {
             if replica.isErased(attempt) { return .reply(.refused(.dialConflict(.decided))) }
             guard replica.clusterRoom(at: now) == .enough else {
                 return .reply(.unavailable(.diskFull))
-            }
-            if replica.openMemory == .exhausted, !isTerminal(&replica) {
-                return .reply(.unavailable(.memoryFull))
             }
             return submit(.dial(DialCommand(again, of: attempt, origin: origin)), &replica, now)
         case .attempt(let isLocal):
@@ -313,6 +308,15 @@ package struct RequestHandler {
         return .waiting(.read)
     }
 
+    /// Catches up first, because a 507 promises that nothing was recorded, and another node may have taken the request.
+    private mutating func refuseForMemory(
+        after catchUp: Read,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) -> RequestStep {
+        hasCaughtUp ? .reply(.unavailable(.memoryFull)) : read(catchUp, &replica, now)
+    }
+
     private mutating func giveUp(
         _ read: Read?,
         _ reason: Unavailability,
@@ -339,12 +343,13 @@ package struct RequestHandler {
         case .attempt: return .reply(.attempt(replica.machine.attempt(attempt)))
         case .timeline: return .reply(.timeline(attempt, replica.machine.timeline(attempt)))
         case .level:
-            hasCheckedLevel = true
+            hasCaughtUp = true
             return .restart
         case .existence:
             guard incoming != nil, replica.machine.state(of: attempt) != nil else {
                 return notFound(replica)
             }
+            hasCaughtUp = true
             return take(shouldMove, &replica, now)
         case .poll:
             if let silence = incoming?.silence(in: replica.machine),
@@ -386,15 +391,15 @@ package struct RequestHandler {
         {
             return step
         }
-        if replica.openMemory == .exhausted, replica.machine.mayGrowOpenAttempt(callback) {
-            return .reply(.unavailable(.memoryFull))
-        }
         if sender == .notification, replica.isWithoutQuorum(at: now),
             let step = queue(callback, nil, &replica, now)
         {
             return step
         }
         if shouldMove { return undecided(.undecided, &replica, now) }
+        if replica.openMemory == .exhausted, replica.machine.mayExceedReservation(callback) {
+            return refuseForMemory(after: .existence, &replica, now)
+        }
         // This node may be behind, but a callback for an attempt that does not exist must write no entry.
         if state == nil, replica.diskRoom != .none || mayBePIN {
             return read(.existence, &replica, now)

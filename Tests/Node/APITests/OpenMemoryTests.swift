@@ -22,7 +22,7 @@ extension VirtualCluster {
 struct OpenMemoryTests {
     private let digits = #"{"event":"digits","call":"c","sequence":1,"digits":"482913"}"#
 
-    private func cluster(bytes: Int = 20_000, margin: Int = 1 << 28) throws -> VirtualCluster {
+    private func cluster(bytes: Int = 60_000, margin: Int = 1 << 28) throws -> VirtualCluster {
         let cluster = try VirtualCluster(nodes: 3, timers: "")
         cluster.limitOpenMemory(to: bytes, margin: margin)
         try cluster.startAll()
@@ -86,7 +86,7 @@ struct OpenMemoryTests {
             try cluster.report("va_\(number)", #"{"event":"answered","call":"c"}"#)
         }
         let before = try #require(cluster.openBytes())
-        #expect(before > 25 * 1500)
+        #expect(before > 25 * 5000)
         cluster.kill(1)
         try cluster.startAll()
         #expect(cluster.openBytes() == before)
@@ -94,7 +94,9 @@ struct OpenMemoryTests {
         #expect(cluster.openBytes() == 0)
     }
 
-    @Test("refuses callbacks beyond a margin, but no retry, outcome or late callback")
+    @Test(
+        "refuses a flooded attempt's callbacks beyond a margin, but no usual call, retry or outcome"
+    )
     func margin() throws {
         let cluster = try cluster(margin: 8000)
         _ = try cluster.fill()
@@ -107,20 +109,26 @@ struct OpenMemoryTests {
         #expect(taken >= 16)
         #expect(try answered(0) == 200)
         #expect(try cluster.report("va_3", #"{"event":"ended","call":"c"}"#).status == 200)
+        #expect(try cluster.report("va_1", #"{"event":"answered","call":"c"}"#).status == 200)
+        #expect(try cluster.report("va_2", #"{"event":"ended","call":"c"}"#).status == 200)
+        #expect(try cluster.report("va_1", digits).status == 200)
+        #expect(try cluster.attempt("va_1").state == "verified")
+        _ = try #require((taken..<200).first { try answered($0) == 507 })
         // The right code is refused like a wrong one, or the refusal would be a free guess.
-        #expect(try cluster.report("va_1", digits).status == 507)
+        #expect(try cluster.report("va_0", digits).status == 507)
         let outcome = #"{"event":"outcome","outcome":"rejected"}"#
         #expect(try cluster.report("va_0", outcome, key: "k0").status == 507)
         #expect(try cluster.report("va_0", outcome).status == 200)
-        #expect(try cluster.report("va_1", digits).status == 200)
-        #expect(try cluster.attempt("va_1").state == "verified")
     }
 
     @Test("takes callbacks when a lowered limit is far below what is open")
     func lowered() throws {
         let cluster = try VirtualCluster(nodes: 1, timers: "")
         try cluster.startAll()
-        for number in 0..<30 { try cluster.begin("va_\(number)") }
+        for number in 0..<30 {
+            try cluster.begin("va_\(number)")
+            try cluster.report("va_\(number)", #"{"event":"answered","call":"c"}"#)
+        }
         cluster.kill(1)
         cluster.limitOpenMemory(to: 1000, margin: 8000)
         try cluster.startAll()

@@ -123,4 +123,15 @@ struct StoredAttemptTests {
         cluster.run(for: .seconds(2))
         #expect(cluster.look(1) { $0.machine.counters.callbacks(.repeated) } == 41)
     }
+
+    @Test("are all reported during an orderly stop, also if a report is in flight")
+    func repeatsAtStop() throws {
+        let cluster = try cluster { $0.maxEvictedRepeats = 1 }
+        for number in 0..<40 {
+            try #require(cluster.with(0) { $0.answerLocally(digits(number)) != nil } == true)
+            if number == 1 || number == 39 { cluster.with(0) { $0.reportRepeats(at: cluster.now) } }
+        }
+        cluster.run(for: .milliseconds(1500))
+        #expect(cluster.look(1) { $0.machine.counters.callbacks(.repeated) } == 40)
+    }
 }

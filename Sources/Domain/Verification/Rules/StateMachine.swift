@@ -526,17 +526,18 @@ package struct StateMachine: ~Copyable {
         } ?? nil
     }
 
-    /// Whether a callback would be recorded in an open attempt and might leave it open.
+    /// Whether a callback might leave its attempt open with more events than its open has reserved.
     ///
     /// Right and wrong digits get the same answer, or a refusal that rests on this would be a free guess.
-    package func mayGrowOpenAttempt(_ callback: Callback) -> Bool {
+    package func mayExceedReservation(_ callback: Callback) -> Bool {
         let claim = EventTable.claim(
             of: callback.event,
             outcome: callback.outcome,
             digitsAreRight: false
         )
         return look(callback.attempt) {
-            $0.state == .open && (claim == nil || $0.position(of: callback.key) != nil)
+            $0.state == .open && !$0.hasReservedRoom
+                && (claim == nil || $0.position(of: callback.key) != nil)
         } ?? false
     }
 

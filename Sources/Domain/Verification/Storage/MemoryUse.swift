@@ -6,24 +6,28 @@ package struct MemoryUse: Hashable, Sendable {
     /// What one open attempt is counted with; zero for any other.
     struct Share: Sendable {
         var bytes: UInt32 = 0
-        var events: UInt16 = 0
+        var extraEvents: UInt16 = 0
     }
 
-    /// The memory of all open attempts.
+    /// An open attempt is counted with at least this many events, so that a usual call needs no further room.
+    package static let reservedEvents = 8
+    fileprivate static let usualEventBytes = 512
+
+    /// The memory of all open attempts, with what is reserved for them.
     package private(set) var openBytes = 0
     /// The memory of stored, decided attempts that have changed again since the newest checkpoint began.
     package private(set) var rewrittenBytes = 0
-    /// The callbacks, checks and dials of all open attempts.
-    private var openEvents = 0
+    /// The callbacks, checks and dials of all open attempts beyond the reserved ones.
+    private var extraEvents = 0
     /// The value of `rewrittenBytes` when the newest checkpoint began.
     private var rewrittenBeforeCheckpoint = 0
 
-    /// The part of `openBytes` that was added after the opens, by a usual event's size.
-    package var eventBytes: Int { 512 * openEvents }
+    /// The part of `openBytes` that no open has reserved.
+    package var extraBytes: Int { Self.usualEventBytes * extraEvents }
 
     mutating func replace(_ old: Share, with new: Share) {
         openBytes += Int(new.bytes) - Int(old.bytes)
-        openEvents += Int(new.events) - Int(old.events)
+        extraEvents += Int(new.extraEvents) - Int(old.extraEvents)
     }
 
     mutating func addRewritten(bytes: Int) { rewrittenBytes += bytes }
@@ -39,6 +43,8 @@ extension AttemptRecord {
     /// Roughly what the record takes in memory, in bytes.
     var memoryCost: Int { 640 + 2 * bytes + 320 * eventCount }
 
+    var hasReservedRoom: Bool { eventCount < MemoryUse.reservedEvents }
+
     private var eventCount: Int {
         callbacks.count + checks.requests.count + (dialing?.dials.count ?? 0)
     }
@@ -46,8 +52,12 @@ extension AttemptRecord {
     /// An open attempt also has a deadline, its calls, and entries in several indexes.
     fileprivate var openShare: MemoryUse.Share {
         guard state == .open else { return MemoryUse.Share() }
-        let bytes = memoryCost + 512 + 64 * (targets.count + variables.count)
-        return MemoryUse.Share(bytes: UInt32(clamping: bytes), events: UInt16(clamping: eventCount))
+        let reserved = MemoryUse.usualEventBytes * max(MemoryUse.reservedEvents - eventCount, 0)
+        let bytes = memoryCost + reserved + 512 + 64 * (targets.count + variables.count)
+        return MemoryUse.Share(
+            bytes: UInt32(clamping: bytes),
+            extraEvents: UInt16(clamping: eventCount - MemoryUse.reservedEvents)
+        )
     }
 }
 

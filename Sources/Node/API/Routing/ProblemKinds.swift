@@ -407,7 +407,8 @@ extension Problem {
     static func memoryFull(retryAfter: UInt32, leader: UInt32?) -> Problem {
         busy(
             .tooManyAttempts,
-            "open attempts have used up their memory; retry when some are decided, or raise state.open_mib",
+            "open attempts have used up their memory; retry when some are decided, "
+                + "or raise state.open_mib and restart each node",
             retryAfter,
             leader: leader
         )

@@ -198,7 +198,7 @@ extension MetricsPage {
         )
         text.gauge(
             "verdict_open_attempts_bytes",
-            "Estimated memory of open attempts, which state.open_mib limits.",
+            "Memory used by or reserved for open attempts, which state.open_mib limits.",
             replica.machine.memoryUse.openBytes
         )
         text.gauge(

@@ -27,10 +27,11 @@ enum CapacityWarnings {
         let open = Int(replica.machine.counters.attempts(in: .open))
         watch(open, of: limits.attempts, "open attempts", remedy: "shorten expires_in")
         watch(
-            replica.machine.memoryUse.openBytes,
-            of: configuration.state.openBytes,
-            "bytes of memory for open attempts",
-            remedy: "shorten expires_in, or raise state.open_mib"
+            replica.machine.memoryUse.openBytes >> 10,
+            of: configuration.state.openBytes >> 10,
+            "KiB of memory for open attempts",
+            remedy: "opens get 507 at the limit, so shorten expires_in, "
+                + "or raise state.open_mib and restart each node"
         )
         watch(
             replica.machine.flowCount,

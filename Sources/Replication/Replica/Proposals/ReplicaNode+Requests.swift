@@ -151,8 +151,11 @@ extension ReplicaNode {
     }
 
     /// Reports the repeats counted so far at once rather than in time; for an orderly stop.
+    ///
+    /// Later reports are full too, because the counts that are left at the exit are lost.
     package mutating func reportRepeats(at now: Instant) {
-        proposer.reportRepeats(maxEvicted: RepeatLedger.maxItemsPerReport, machine, at: now)
+        configuration.maxEvictedRepeats = RepeatLedger.maxItemsPerReport
+        proposer.reportRepeats(maxEvicted: configuration.maxEvictedRepeats, machine, at: now)
     }
 
     /// Whether repeats counted here are not known to be in the log yet.

@@ -7,7 +7,7 @@ package enum OpenMemory: Hashable, Sendable {
     case enough
     /// New attempts are refused, while the open ones can still be decided.
     case full
-    /// Callbacks have used up a margin beyond the limit, so the open attempts must not grow either.
+    /// Callbacks have used up a margin beyond the limit, so no open attempt may grow beyond its reservation.
     case exhausted
 
     init(_ use: MemoryUse, _ settings: ReplicaConfiguration.StateSettings) {
@@ -16,7 +16,7 @@ package enum OpenMemory: Hashable, Sendable {
             self = .enough
         } else {
             // Opens alone may be far beyond the limit, after an operator has lowered it.
-            let growth = min(use.openBytes - settings.openBytes, use.eventBytes)
+            let growth = min(use.openBytes - settings.openBytes, use.extraBytes)
             self = growth < margin ? .full : .exhausted
         }
     }
