@@ -27,14 +27,17 @@ enum {
     SYNCS_DONE,
     WRITES_TORN,
     FAULTS_DONE,
+    READ_DELAY_US,     // before each pread
+    NUMBER_COUNT,
 };
 
-static volatile int64_t none[8];
+static volatile int64_t none[NUMBER_COUNT];
 static volatile int64_t *page = none;
 
 static int (*real_clock_gettime)(clockid_t, struct timespec *);
 static int (*real_fdatasync)(int);
 static int (*real_fsync)(int);
+static ssize_t (*real_pread)(int, void *, size_t, off_t);
 static ssize_t (*real_pwrite)(int, const void *, size_t, off_t);
 static int (*real_fallocate)(int, off_t, off_t);
 
@@ -42,6 +45,7 @@ static void find(void) {
     if (real_clock_gettime) return;
     real_fdatasync = dlsym(RTLD_NEXT, "fdatasync");
     real_fsync = dlsym(RTLD_NEXT, "fsync");
+    real_pread = dlsym(RTLD_NEXT, "pread");
     real_pwrite = dlsym(RTLD_NEXT, "pwrite");
     real_fallocate = dlsym(RTLD_NEXT, "posix_fallocate");
     real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
@@ -115,6 +119,13 @@ int fdatasync(int file) {
 int fsync(int file) {
     find();
     return synced(real_fsync, file);
+}
+
+ssize_t pread(int file, void *bytes, size_t count, off_t offset) {
+    find();
+    int64_t delay = page[READ_DELAY_US];
+    if (delay > 0) pause_for(delay);
+    return real_pread(file, bytes, count, offset);
 }
 
 // Older releases also write the lock file of a data directory by it, a few bytes; those pass.

@@ -18,9 +18,9 @@ from typing import Any, TypeVar
 NODES = (1, 2, 3)
 
 
-def wait_until(what: str, condition: Callable[[], object]) -> Any:
+def wait_until(what: str, condition: Callable[[], object], seconds: float = 60) -> Any:
     """Polls a condition and returns its value; a failed connection counts as not yet."""
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         with contextlib.suppress(OSError, http.client.HTTPException):
             if value := condition():
