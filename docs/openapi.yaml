@@ -1928,8 +1928,8 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     NoRoom:
       description: >-
-        The problem too-many-attempts, too-many-flows or disk-full (this node or a majority is out of disk
-        space; with Retry-After). Nothing was recorded.
+        The problem too-many-attempts (open attempts have used up state.open_mib), too-many-flows or disk-full
+        (this node or a majority is out of disk space). Nothing was recorded. Retry if there is a Retry-After.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         Retry-After: { $ref: "#/components/headers/Retry-After" }

@@ -11,6 +11,8 @@ x-node: &node
   security_opt: ["no-new-privileges:true"]
   # A core dump would contain secrets.
   ulimits: {core: 0, nofile: 65536}
+  # What the default settings need; see "Memory" in docs/operate/deploy.md.
+  mem_reservation: 2g
   restart: unless-stopped
   # Above timers.drain_ms plus timers.shutdown_ms.
   stop_grace_period: 30s

@@ -34,6 +34,7 @@ shared:
         image: registry.example/verdict:0.11.0
         env: [{name: VERDICT_CLUSTER_FILE, value: /etc/verdict/cluster.json}]
         ports: [{name: https, containerPort: 8443}, {name: peer, containerPort: 9443}]
+        # What the default settings need; see "Memory" in docs/operate/deploy.md.
         resources: {requests: {cpu: 250m, memory: 2Gi}}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
         volumeMounts:
