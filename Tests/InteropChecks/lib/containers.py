@@ -34,7 +34,7 @@ else:
     service, budget, *nodes = documents[0]["items"]
     assert budget["spec"] == {"minAvailable": len(nodes) - 1, "selector": {"matchLabels": service["spec"]["selector"]}}
     manual = example.parents[2] / "docs/operate"
-    smallest = re.findall(r"(?m)^\| [\d,]+ \| [^|]+ \| \d+ \| (\d+) GB \|", (manual / "deploy.md").read_text())[0]
+    smallest = re.findall(r"(?m)^\| [\d,]+ \| [^|]+ \| \d+ \| (\d+) GiB \|", (manual / "deploy.md").read_text())[0]
     for job in example.with_suffix("").glob("*.yaml"):
         assert set(re.findall(r"/verdict:\S+", job.read_text())) <= {tag}, job
     members = json.loads(Path("prod/cluster.json").read_text())["nodes"]
