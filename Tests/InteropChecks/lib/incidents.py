@@ -121,15 +121,15 @@ def play(row: Row, page: Browser) -> str:
         return ", ".join(judge_rules(scene, row, pace) for pace in row.paces)
 
 
-def passes(row: Row, page: Browser) -> bool:
+def failure(row: Row, page: Browser) -> str | None:
     began = time.monotonic()
     try:
         result = play(row, page)
     except Exception:
-        print(f"FAIL {row.name}\n{traceback.format_exc()}", flush=True)
-        return False
+        print(f"FAIL {row.name}", flush=True)
+        return f"== {row.name}\n{traceback.format_exc()}"
     print(f"ok {row.name}: {result}; {time.monotonic() - began:.0f} s", flush=True)
-    return True
+    return None
 
 
 def chosen_rows() -> list[Row]:
@@ -149,8 +149,10 @@ def chosen_rows() -> list[Row]:
 def main() -> None:
     rows = chosen_rows()
     with chromium() as page, ThreadPoolExecutor(LANES) as pool:
-        results = list(pool.map(lambda row: passes(row, page), rows))
-    if failed := [row.name for row, result in zip(rows, results, strict=True) if not result]:
+        failures = pool.map(lambda row: failure(row, page), rows)
+        failed = {row.name: trace for row, trace in zip(rows, failures, strict=True) if trace}
+    if failed:
+        print(*failed.values(), sep="\n", flush=True)
         sys.exit(f'To play the failed rows again: INCIDENTS="{" ".join(failed)}" Tests/interop incidents')
 
 
