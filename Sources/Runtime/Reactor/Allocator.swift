@@ -17,14 +17,13 @@ package enum Allocator {
             (M_TRIM_THRESHOLD, -1),
             // Nor is a large block unmapped, page by page: the lists of a merge may have a hundred megabytes.
             (M_MMAP_MAX, 0),
+            // The heap grows ahead of its use, so that `useHugePages` reaches memory before it is touched.
+            (M_TOP_PAD, 32 << 20),
+            // Each thread's own arena would reserve that much too, which counts towards `RLIMIT_DATA`.
+            (M_ARENA_MAX, 1),
         ]
         return settings.allSatisfy { mallopt($0.parameter, $0.value) == 1 }
     }
-
-    /// Has the heap grow ahead of its use, so that `useHugePages` reaches memory before it is touched.
-    ///
-    /// Call it after the threads have started. Each would otherwise reserve as much, which counts towards `RLIMIT_DATA`.
-    package static func growAhead() { _ = mallopt(M_TOP_PAD, 32 << 20) }
 
     /// Gives the system what a start has freed, such as the memory of an index rebuild; too slow for the loop.
     package static func releaseFreeMemory() { _ = malloc_trim(0) }

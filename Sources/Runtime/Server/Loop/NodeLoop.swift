@@ -144,7 +144,6 @@ final class NodeLoop {
         ServiceManager.notify(.ready)
         node.start(&replica)
         performActions()
-        Allocator.growAhead()
         while true {
             try poller.wait(nanoseconds: timeout(), into: &events)
             readClocks()
