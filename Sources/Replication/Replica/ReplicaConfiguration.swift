@@ -71,8 +71,8 @@ package struct ReplicaConfiguration: Sendable {
         package var checkpointRewrittenBytes = 32 * 1024 * 1024
         /// The memory of open attempts beyond which this node refuses opens.
         package var openBytes = 1024 * 1024 * 1024
-        /// Callbacks may grow open attempts beyond `openBytes` by a quarter of it, and at least by this much.
-        package var minOpenMarginBytes = 256 * 1024 * 1024
+        /// Callbacks may grow open attempts beyond `openBytes` by an eighth of it, and at least by this much.
+        package var minOpenMarginBytes = 128 * 1024 * 1024
         /// Bytes of entries applied by a replica whose state differs, after which that is built anew without being asked for.
         package var quarantinedBytes = 512 * 1024 * 1024
         /// Changed attempts after which it is, too.

@@ -11,7 +11,7 @@ package enum OpenMemory: Hashable, Sendable {
     case exhausted
 
     init(_ use: MemoryUse, _ settings: ReplicaConfiguration.StateSettings) {
-        let margin = max(settings.openBytes / 4, settings.minOpenMarginBytes)
+        let margin = max(settings.openBytes / 8, settings.minOpenMarginBytes)
         if use.openBytes < settings.openBytes {
             self = .enough
         } else {
