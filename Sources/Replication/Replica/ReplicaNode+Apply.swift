@@ -27,9 +27,10 @@ extension ReplicaNode {
 
     /// Applies committed entries and completes the requests of this node that they carry.
     ///
-    /// - Returns: whether some are left.
+    /// - Returns: whether more can be applied at once.
     package mutating func applyCommitted(at now: Instant) -> Bool {
-        var budget = ReplicaNode.maxAppliedAtOnce
+        let mayApply = !checkpointer.isOverrun(machine, raft)
+        var budget = mayApply ? ReplicaNode.maxAppliedAtOnce : 0
         isApplyBlocked = health.isStateUseless
         // They would fill the memory until another state is here.
         if health.isStateUseless { raft.applied(through: raft.commitIndex) }
@@ -60,7 +61,7 @@ extension ReplicaNode {
         }
         if health.isBehindEvidence, !isShortOfEvidence { health.caughtUpWithEvidence() }
         if isServing { reads.serve(applied: appliedIndex, into: &output.reads) }
-        return appliedIndex < raft.commitIndex && !isApplyBlocked
+        return appliedIndex < raft.commitIndex && mayApply && !isApplyBlocked
     }
 
     private mutating func apply(_ entry: Entry, at now: Instant) {

@@ -82,6 +82,27 @@ struct StoredAttemptTests {
         #expect(cluster.look(0) { $0.machine.counters.callbacks(.late) } == UInt64(Self.count))
     }
 
+    @Test(
+        "wait at a node whose checkpoint is overrun, but not at one whose checkpoints fail",
+        arguments: [false, true]
+    )
+    func slowFollower(isDiskFull: Bool) throws {
+        let cluster = try cluster { $0.state.checkpointRewrittenBytes = 5000 }
+        let late = { (node: Int) in cluster.look(node) { $0.machine.counters.callbacks(.late) } ?? 0
+        }
+        cluster.members[2].stateWriteTime = isDiskFull ? .zero : .seconds(2)
+        cluster.members[2].disk.isFull = isDiskFull
+        for number in 0..<Self.count { try cluster.perform(.callback(hangUp(number)), at: 0) }
+        cluster.run(for: .milliseconds(200))
+        #expect(late(1) == Self.count)
+        #expect(isDiskFull ? late(2) == Self.count : late(2) < 25)
+        cluster.members[2].stateWriteTime = .zero
+        cluster.members[2].disk.isFull = false
+        cluster.run(for: .seconds(15))
+        #expect(late(2) == Self.count)
+        cluster.expectEqualStates()
+    }
+
     @Test("leave the intake a few at a time, and all arrive", arguments: [false, true])
     func drain(areRecent: Bool) throws {
         let cluster = try cluster { $0.intake.maxEvictedUnderWay = 5 }

@@ -38,6 +38,8 @@ final class Cluster {
         var heldReads: [DiskRead] = []
         /// Added to each sync of its log thread.
         var syncTime = Duration.zero
+        /// Added to each write of a checkpoint or a compaction.
+        var stateWriteTime = Duration.zero
         /// Added to each read.
         var readTime = Duration.zero
         /// Tells its directory from a copy of it.
@@ -450,7 +452,7 @@ final class Cluster {
         if let batch = output.background {
             schedule(
                 .backgroundDone(node, run: members[node].run, batch),
-                after: Cluster.diskTime
+                after: Cluster.diskTime + members[node].stateWriteTime
             )
         }
         for read in output.loads {

@@ -67,6 +67,15 @@ struct Checkpointer {
         isRunning && machine.memoryUse.rewrittenBytes >= settings.checkpointRewrittenBytes
     }
 
+    /// Whether the node must apply no more entries until the running checkpoint has ended.
+    ///
+    /// Other nodes' late callbacks arrive at those nodes' pace, or all at once after an outage. The wait always ends: the
+    /// checkpoint succeeds or fails without further entries, unless it waits for a log that cannot be written.
+    func isOverrun(_ machine: borrowing StateMachine, _ raft: borrowing RaftNode) -> Bool {
+        isRunning && machine.memoryUse.rewrittenBytes / 2 >= settings.checkpointRewrittenBytes
+            && mayPublish(raft)
+    }
+
     func isDueForUpkeep(_ store: borrowing StateStore, _ machine: borrowing StateMachine) -> Bool {
         store.checkpointTime?.milliseconds ?? 0 < machine.upkeep.last.milliseconds
     }
