@@ -286,7 +286,7 @@ def check_proof(flow: str) -> Any:
     expected = {"state": "verified", "flow": flow, "call": request.form["CallSid"], "binding": binding}
     if any(claims[name] != value for name, value in expected.items()):
         abort(403)
-    # A restored cluster can verify what the old one rejected, if a node of 0.10.0 was among its founders.
+    # A restored cluster may have lost a rejected attempt, and a repeated open can then verify it.
     if row["state"] not in ("open", "verified"):
         abort(403)
     return row

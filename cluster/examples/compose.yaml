@@ -2,7 +2,7 @@
 name: verdict
 
 x-node: &node
-  image: localhost/verdict:0.11.0
+  image: localhost/verdict:0.12.0
   pull_policy: never
   # The node reads its secrets through the group that owns ./prod.
   group_add: ["${VERDICT_GROUP:?set it to the number of the group that owns ./prod}"]

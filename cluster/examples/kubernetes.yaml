@@ -31,7 +31,7 @@ shared:
       seccompProfile: {type: RuntimeDefault}
     containers:
       - name: verdict
-        image: registry.example/verdict:0.11.0
+        image: registry.example/verdict:0.12.0
         env: [{name: VERDICT_CLUSTER_FILE, value: /etc/verdict/cluster.json}]
         ports: [{name: https, containerPort: 8443}, {name: peer, containerPort: 9443}]
         # What the default settings need; see "Memory" in docs/operate/deploy.md.

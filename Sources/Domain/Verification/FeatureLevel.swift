@@ -27,14 +27,15 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     static let nine = FeatureLevel(9)
     /// Release 0.11: nothing verifies wrongly.
     static let ten = FeatureLevel(10)
-    package static let newest = ten
+    /// Release 0.12: a team's own IVRs get limits, fraud reports and disputes.
+    static let eleven = FeatureLevel(11)
+    package static let newest = eleven
     /// The oldest level that a node serves, which is the previous release's; older ones exist only in stored data.
-    package static let floor = nine
+    package static let floor = ten
     /// That of every log before its first activation.
     package static let initial = one
 
     package var isServed: Bool { self >= .floor }
-    package var expiresAttemptsAtRestore: Bool { rules.expiresAttemptsAtRestore }
 
     package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
     package var description: String { "\(number)" }

@@ -40,7 +40,7 @@ package struct BackupManifest: Hashable, Sendable {
     static let unfinished = "BACKUP.new"
     static let magic: UInt64 = 0x5055_4b43_4142_4456  // "VDBACKUP"
     /// The newest; all versions have one layout.
-    static let version: UInt32 = 10
+    static let version: UInt32 = 11
     /// Above any that a log comes to.
     static let maxIndex = LogIndex(1 << 62)
     private static let fixedSize = 128

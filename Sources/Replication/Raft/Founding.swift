@@ -5,14 +5,8 @@
 package struct Founding: Hashable, Sendable {
     /// The end of the newest founder's log; `nil` if all were empty, or if this node came later.
     package var entry: EntryID?
-    /// The form of the restore entry that all founders understand.
-    package var restore: Restore? = .noop
-
-    package enum Restore: Hashable, Sendable {
-        case noop
-        /// It also activates this feature level.
-        case activation(level: UInt8)
-    }
+    /// The feature level that the restore entry activates; `nil` if a founder would not understand such an entry.
+    package var restoreLevel: UInt8?
 
     func admitsCandidate(endingWith last: EntryID) -> Bool { last >= entry ?? .zero }
 
@@ -25,16 +19,13 @@ package struct Founding: Hashable, Sendable {
 
     /// A longer log already has the restore entry, so exactly one is committed.
     func firstEntry(after last: EntryID) -> (kind: Entry.Kind, payload: [UInt8]) {
-        switch last == entry ? restore : nil {
-        case nil: (.noop, [])
-        case .noop: (.noop, [1])
-        case .activation(let level): (.activation, [level, 1])
-        }
+        guard last == entry, let restoreLevel else { return (.noop, []) }
+        return (.activation, [restoreLevel, 1])
     }
 }
 
 extension Entry {
-    /// A no-op or an activation with one more byte than it needs.
+    /// An activation with one more byte than it needs; stored logs also have such no-ops.
     @inlinable package var isRestore: Bool {
         kind == .noop && !payload.isEmpty || kind == .activation && payload.count > 1
     }

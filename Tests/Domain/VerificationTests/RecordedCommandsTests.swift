@@ -63,7 +63,7 @@ private struct Recording {
 /// The hashes were taken from an explorer that gave those of the releases, as `PinnedBehaviorTests` has them.
 @Suite("the commands of older levels keep their effects")
 struct RecordedCommandsTests {
-    @Test("every recorded log replays to its state hash", arguments: (2...8).map(FeatureLevel.init))
+    @Test("every recorded log replays to its state hash", arguments: (2...9).map(FeatureLevel.init))
     func replay(level: FeatureLevel) throws {
         let scenarios = try Recording(level: level).scenarios
         #expect(scenarios.count >= 8)

@@ -25,7 +25,7 @@ spec:
           # The containers run in this order, and a failure ends the run. So a failed run deletes no backup.
           initContainers:
             - name: backup
-              image: &verdict registry.example/verdict:0.11.0
+              image: &verdict registry.example/verdict:0.12.0
               args: [backup, --cluster, cluster.json, --to, /backups/$(POD)]
               env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
               securityContext: &restricted

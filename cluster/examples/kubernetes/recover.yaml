@@ -15,7 +15,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: recover
-          image: registry.example/verdict:0.11.0
+          image: registry.example/verdict:0.12.0
           args: [recover, --from, /var/lib/verdict/OLD, --data, /var/lib/verdict/NEW, --cluster-name, "NEW", --yes]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: data, mountPath: /var/lib/verdict}]

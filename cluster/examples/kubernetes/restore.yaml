@@ -15,7 +15,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: restore
-          image: registry.example/verdict:0.11.0
+          image: registry.example/verdict:0.12.0
           args: [restore, --from, /backups/BACKUP, --data, /var/lib/verdict/NEW, --node, "NODE", --cluster-name, "NEW"]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:

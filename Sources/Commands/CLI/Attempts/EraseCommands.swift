@@ -9,7 +9,7 @@ package enum EraseCommands {
 
     private static let remains = """
         The bytes stay in a running node's data files for about 22 days, and in its log for
-        state.log_days (if unset, 19 days, once the cluster has feature level 10).
+        state.log_days (if unset, 19 days).
         Backups and exported evidence are not reached.
         """
 

@@ -387,8 +387,6 @@ package struct WebhookDispatcher {
                 session.giveUp(onUnknownFlowOf: retry.sequence)
             case .awaitReload, .awaitAnnouncement:
                 session.state.retries[place].dueAt = WebhookState.Retry.never
-                // After a rollback, release 0.9.0 keeps only an untried item of a flow that it lacks.
-                session.state.retries[place].tries = 0
             case .passOver, .deadLetter, nil:
                 dropped.insert(retry.sequence)
                 session.freeTries[retry.sequence] = nil

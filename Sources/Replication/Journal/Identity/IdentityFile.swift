@@ -10,7 +10,7 @@ package struct IdentityFile: Sendable {
     package static let name = "IDENTITY"
     static let magic: UInt64 = 0x5954_4E45_4449_4456  // "VDIDENTY"
     /// The newest; all versions have one layout.
-    static let version: UInt32 = 10
+    static let version: UInt32 = 11
     static let slotSize = 4096
     static let size = 2 * slotSize
     private static let membersAt = 256

@@ -21,7 +21,6 @@ extension NodeVitals {
     private static let caughtUpItem = NodeID(.max - 2)
     private static let preferenceItem = NodeID(.max - 3)
     private static let timeoutItem = NodeID(.max - 4)
-    // `.max - 5` is reserved: release 0.10.0 sends a count of its checkers there.
 
     var reportItems: [RoundTripReport.Item] {
         let microseconds = UInt32(clamping: max(1, syncTime / 1000))

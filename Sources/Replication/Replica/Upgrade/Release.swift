@@ -8,7 +8,7 @@ package struct Release: Hashable, Sendable {
     /// Major × 1,000,000 + minor × 1,000 + patch.
     private var number: UInt32
 
-    package static let current = Release(level: .newest, major: 0, minor: 11, patch: 0)
+    package static let current = Release(level: .newest, major: 0, minor: 12, patch: 0)
 
     package init(level: FeatureLevel, major: UInt32, minor: UInt32, patch: UInt32) {
         self.level = level

@@ -72,19 +72,12 @@ extension ReplicaNode {
         settle(at: now)
     }
 
-    /// Chooses the newest form of the restore entry that no founder's announced release would misread.
+    /// Lets the restore entry activate the newest level that every founder's announced release supports.
     mutating func chooseRestoreEntry() {
         // Unlike `release`, a report outlasts its link.
         let level = peers.all.compactMap { $0.report.flatMap(Release.init(announcedIn:))?.level }
             .reduce(configuration.release.level, min)
-        raft.founding.restore =
-            if level.expiresAttemptsAtRestore {
-                .activation(level: level.number)
-            } else if level.isServed {
-                .noop
-            } else {
-                nil
-            }
+        raft.founding.restoreLevel = level.isServed ? level.number : nil
     }
 
     /// Whether this node can store data of a level; tells the operator once if not.
