@@ -140,10 +140,12 @@ extension ClusterTests {
             try withCluster(nodes: 1, starts: false) { cluster in
                 try old.adopt(cluster)
                 try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
-                try cluster.start(
+                try cluster.add(
                     flows:
                         "capped: { kind: 'code', require_subject: false, max_failures: 1, lock_seconds: 1, max_locks: 2 }"
                 )
+                try cluster.start(1)
+                try OldRelease.finishUpgrade(cluster)
                 try old.expectRecordedResponses(cluster, containing: "/old_proof_")
                 let right = #"{"event":"digits","digits":"482913","channel":"web"}"#
                 let wrong = #"{"event":"digits","digits":"000000","channel":"web"}"#

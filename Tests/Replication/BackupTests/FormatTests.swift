@@ -73,7 +73,10 @@ struct FormatTests {
             node: 3,
             run: 78,
             startsAt: 9000
-        ) { $0.release.level = .floor }
+        ) {
+            // From the floor on, a restore activates a level, which changes the digest.
+            $0.release.level = FeatureLevel(FeatureLevel.floor.number - 1)
+        }
         #expect(digest(node) == 5_879_726_603_520_994_966)
         #expect(try node.timeline("va_3").map(\.stateAfter) == [.open, .verified])
     }

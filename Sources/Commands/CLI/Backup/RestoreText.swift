@@ -15,8 +15,7 @@ enum RestoreText {
 
     static func openAttempts(at point: RestorePoint) -> String {
         attempts(point.openAttempts)
-            + (point.openAttempts == 0
-                ? "" : ", which the new cluster expires if all its nodes run this release")
+            + (point.openAttempts == 0 ? "" : ", which the new cluster expires")
     }
 
     private static func end(of restored: ClusterView.Restored) -> String {

@@ -111,7 +111,8 @@ struct VoiceConformanceTests {
     @Test("Vonage speaks Lithuanian and Marathi, except to an attempt whose retries have English")
     func newerLanguages() throws {
         try expect(.vonage, "lt-LT > lt-LT; mr > mr-IN")
-        let older = try Stage(.vonage).flow.atFloor
+        var older = try Stage(.vonage).flow
+        older.call = CallSettings(level: FeatureLevel(9)) { _ in Speech("") }
         #expect(
             Speech("", language: "lt-LT").voiceChoice(on: "vonage", in: older).language == "en-US"
         )
