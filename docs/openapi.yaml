@@ -5,7 +5,8 @@ info:
   summary: Commits the outcome of each phone verification exactly once, in every region.
   description: >-
     Every node serves every route. Times are RFC 3339 in UTC with milliseconds, durations whole
-    seconds. Every response has the header Verdict-Node. An error is a problem document (RFC 9457).
+    seconds. With log.requests, a node logs each request with its headers traceparent (the trace ID only) and
+    X-Request-Id. Every response has the header Verdict-Node. An error is a problem document (RFC 9457).
     An unparsable request gets malformed-message or too-large, and a slow one gets request-timed-out
     (408). The connection is then closed.
     A placeholder is what a program sends for an unset variable: exactly null, NULL, None or undefined, a whole
@@ -176,6 +177,7 @@ paths:
         "403": { $ref: "#/components/responses/Forbidden" }
         "404": { $ref: "#/components/responses/UnknownAttempt" }
         "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NeedsLevel2" }
         "410": { $ref: "#/components/responses/Gone" }
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedType" }
@@ -345,8 +347,12 @@ paths:
       summary: End a subject's locks and reset its counts of wrong codes
       description: >-
         If the client has closed its sending side before the node commits the unlock, nothing is unlocked, and the
-        response is 400.
+        response is 400. An Idempotency-Key that is among the subject's last eight changes nothing, so that a delayed
+        unlock cannot end a newer lock. A subject without attempts remembers no keys. Below feature level 11, that header
+        is ignored.
       security: [{ bearer: [operate] }, { bearer: [unlock] }]
+      parameters:
+        - { name: Idempotency-Key, in: header, description: Any text., schema: { type: string } }
       responses:
         "200":
           description: The state after the unlock.
@@ -583,7 +589,7 @@ paths:
       summary: Read or follow the feed of outcomes
       description: >-
         after excludes since, and before needs order=desc, which excludes after, wait and streams.
-        Other parameters get 400. An empty cause, carrier or country selects the items that have none.
+        Other parameters get 400. An empty cause, region, carrier or country selects the items that have none.
         In a stream, Last-Event-ID overrides after and since, and limit and wait have no effect. An idle stream gets a
         comment every 5 seconds. If it is filtered, or its client is limited to flows, an id without data follows the
         comment once the log has reached since. A stream ends when its token is removed or expires, or its client reads
@@ -602,6 +608,7 @@ paths:
         - { name: flow, in: query, description: Only this flow., schema: { type: string } }
         - { name: state, in: query, schema: { type: string, examples: [verified] } }
         - { name: cause, in: query, schema: { type: string, examples: [wrong_code] } }
+        - { name: region, in: query, schema: { type: string, examples: [eu-west] } }
         - { name: carrier, in: query, schema: { type: string } }
         - { name: country, in: query, description: A calling code., schema: { type: string, examples: ["+33"] } }
         - { name: origin, in: query, description: Any other origin than the feed's gets 400., schema: { type: string } }
@@ -655,7 +662,7 @@ paths:
         - name: by
           in: query
           description: >-
-            Any of flow, state, cause, carrier, country, hour and day, separated by commas.
+            Any of flow, state, cause, region, carrier, country, hour and day, separated by commas.
             Without it, all outcomes form one group.
           schema: { type: string, examples: ["flow,cause"] }
         - { name: flow, in: query, description: Only this flow., schema: { type: string } }
@@ -711,6 +718,56 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/AlertPage" }
+            text/event-stream:
+              schema: { type: string, description: Each event's data is an item with the added member origin. }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409":
+          description: The problem upgrade-not-finished.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/Problem" }
+        "410":
+          description: The problem cursor-forgotten, with the member oldest.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/Problem" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/disputes:
+    get:
+      operationId: disputes
+      summary: Read or follow the late callbacks that contradict an outcome
+      description: >-
+        after excludes since, and before needs order=desc, which excludes after, wait and streams.
+        Other parameters get 400. Disputes have their own sequence and the feed's origin. The stream has one item for
+        each attempt and claimed outcome, and begins with feature level 11.
+      security: [{ bearer: [read] }]
+      parameters:
+        - { name: after, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
+        - { name: before, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
+        - { name: since, in: query, description: Inclusive., schema: { $ref: "#/components/schemas/Time" } }
+        - $ref: "#/components/parameters/feedUntil"
+        - $ref: "#/components/parameters/feedHour"
+        - $ref: "#/components/parameters/feedDay"
+        - { name: flow, in: query, description: Only this flow., schema: { type: string } }
+        - { name: origin, in: query, description: Any other origin than the feed's gets 400., schema: { type: string } }
+        - { name: order, in: query, schema: { type: string, enum: [asc, desc], default: asc } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
+        - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
+        - { name: Last-Event-ID, in: header, description: Resumes a stream., schema: { type: integer, minimum: 0 } }
+      responses:
+        "200":
+          description: A page, or one server-sent event per item if Accept asks for that.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+            Verdict-Feed-Origin: { description: The feed's origin., schema: { type: string } }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/DisputePage" }
             text/event-stream:
               schema: { type: string, description: Each event's data is an item with the added member origin. }
         "400": { $ref: "#/components/responses/Invalid" }
@@ -1323,7 +1380,7 @@ paths:
       summary: Whether the node can commit and has caught up
       description: >-
         A restarted node is not ready before the leader has told it how far behind it is. A repairing node is not ready,
-        because it does not vote yet, so stopping another node could cost the majority. Below feature level 9, this
+        because it does not vote yet, so stopping another node could cost the majority. Below feature level 10, this
         route, /routez, opens and JSON callbacks get 503.
       security: []
       responses:
@@ -1450,6 +1507,26 @@ webhooks:
         content:
           application/json:
             schema: { $ref: "#/components/schemas/AlertEvent" }
+      responses:
+        "2XX": { $ref: "#/components/responses/Delivered" }
+        "410": { $ref: "#/components/responses/PauseDelivery" }
+        default: { $ref: "#/components/responses/RetryDelivery" }
+  dispute:
+    post:
+      operationId: receiveDispute
+      summary: A late callback has claimed another outcome
+      description: >-
+        Sent to each endpoint of the stream disputes, at least once and in any order. Ignore a webhook-id that you
+        have already processed.
+      parameters:
+        - $ref: "#/components/parameters/webhookId"
+        - $ref: "#/components/parameters/webhookTimestamp"
+        - $ref: "#/components/parameters/webhookSignature"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/DisputeEvent" }
       responses:
         "2XX": { $ref: "#/components/responses/Delivered" }
         "410": { $ref: "#/components/responses/PauseDelivery" }
@@ -1917,9 +1994,9 @@ components:
         The problem overloaded, no-quorum, not-handed-over, undecided-in-time, intake-full, stopping,
         disk-stalled, quarantined, not-admitted, no-backup-now, no-signing-key or flow-not-ready. The
         result is unknown; retrying the same request is safe. Searches, summaries, timelines, evidence, consistency
-        proofs and pages of the feed or alerts queue behind live calls. They get overloaded if that queue is full, or if
+        proofs and pages of a stream queue behind live calls. They get overloaded if that queue is full, or if
         their wait limit passes in it.
-        A long poll of the feed or alerts queues too, so it can outlast its wait. Event streams never queue.
+        A long poll of a stream queues too, so it can outlast its wait. Event streams never queue.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -2314,7 +2391,7 @@ components:
         sequence: { $ref: "#/components/schemas/Sequence" }
         occurred_at: { $ref: "#/components/schemas/OccurredAt" }
         channel: { $ref: "#/components/schemas/Channel" }
-      patternProperties: { "^(digits|status|outcome)$": { $ref: "#/components/schemas/Absent" } }
+      patternProperties: { "^(digits|status|outcome|reason)$": { $ref: "#/components/schemas/Absent" } }
     EndedCallback:
       type: object
       description: The call has ended.
@@ -2329,7 +2406,7 @@ components:
         sequence: { $ref: "#/components/schemas/Sequence" }
         occurred_at: { $ref: "#/components/schemas/OccurredAt" }
         channel: { $ref: "#/components/schemas/Channel" }
-      patternProperties: { "^(digits|outcome)$": { $ref: "#/components/schemas/Absent" } }
+      patternProperties: { "^(digits|outcome|reason)$": { $ref: "#/components/schemas/Absent" } }
     DigitsCallback:
       type: object
       description: >-
@@ -2344,7 +2421,7 @@ components:
         sequence: { $ref: "#/components/schemas/Sequence" }
         occurred_at: { $ref: "#/components/schemas/OccurredAt" }
         channel: { $ref: "#/components/schemas/Channel" }
-      patternProperties: { "^(status|outcome)$": { $ref: "#/components/schemas/Absent" } }
+      patternProperties: { "^(status|outcome|reason)$": { $ref: "#/components/schemas/Absent" } }
     OutcomeCallback:
       type: object
       description: >-
@@ -2356,6 +2433,12 @@ components:
         event: { type: string, enum: [outcome] }
         call: { $ref: "#/components/schemas/OptionalCallId" }
         outcome: { type: string, enum: [verified, rejected] }
+        reason:
+          oneOf: [{ type: string, enum: [wrong_code, fraud] }, { $ref: "#/components/schemas/Absent" }]
+          description: >-
+            Only with rejected, and part of an idempotency key's meaning; a mismatch lists it as outcome. wrong_code
+            counts as one wrong code of the subject, if this report decides the attempt. fraud is a fraud report, also
+            after the decision, and has a derived key of its own. An attempt from before feature level 11 gets 409.
         sequence: { $ref: "#/components/schemas/Sequence" }
         occurred_at: { $ref: "#/components/schemas/OccurredAt" }
         channel: { $ref: "#/components/schemas/Channel" }
@@ -2371,7 +2454,7 @@ components:
         sequence: { $ref: "#/components/schemas/Sequence" }
         occurred_at: { $ref: "#/components/schemas/OccurredAt" }
         channel: { $ref: "#/components/schemas/Channel" }
-      patternProperties: { "^(digits|status|outcome)$": { $ref: "#/components/schemas/Absent" } }
+      patternProperties: { "^(digits|status|outcome|reason)$": { $ref: "#/components/schemas/Absent" } }
     Absent: { type: [string, "null"], maxLength: 0 }
     CallStatus: { type: string, enum: [completed, busy, no_answer, failed, canceled] }
     CallId: { type: string, pattern: "^[!-~]{1,256}$", description: "Not a placeholder, such as undefined." }
@@ -2394,7 +2477,7 @@ components:
         index: { type: integer, description: The log entry that the state comes from. }
         next: { $ref: "#/components/schemas/Next" }
         reason: { type: string, enum: [fraud], description: A fraud report decided the attempt. }
-        fraud_reported: { type: boolean, const: true, description: This call has reported fraud in time or late. }
+        fraud_reported: { type: boolean, const: true, description: This report or this call has reported fraud in time or late. }
         unchecked: { type: boolean, const: true, description: The check failed and used no try. Do not call the digits wrong. }
         ignored: { type: boolean, const: true, description: The digits answered no prompt and will never count. }
         agent: { type: boolean, const: true, description: The redirect leads to the agent; the attempt stays open. }
@@ -2486,7 +2569,8 @@ components:
             allow, at most 3 times per attempt. duplicate: it repeated a wrong entry's call, sequence and digits under
             another idempotency key. locked: the subject is locked. key_press: it asked for the spoken code. fraud: it
             reported fraud. ignored: it answered no prompt. agent_key: it asked for an agent. unchecked: the check
-            failed, or the checker was not asked.
+            failed, or the checker was not asked. A reported outcome has wrong for the reason wrong_code, and fraud
+            for the reason fraud.
         checker: { type: string, description: With the event check and with the digits that it concerns. }
         reason: { $ref: "#/components/schemas/Reason" }
         answered_by: { type: string, enum: [human, machine, fax] }
@@ -2706,6 +2790,11 @@ components:
         after_restore: { $ref: "#/components/schemas/AfterRestore" }
         country: { type: string, description: The calling code of the dialled number., examples: ["+44"] }
         carrier: { type: string, description: "That of the served call, or else the last one that was asked." }
+        region:
+          type: string
+          description: >-
+            That of the deciding callback, or else of the last callback, or else of the open. Items from before feature
+            level 11 have none.
         index: { type: integer, description: The log entry that decided the attempt. }
         decided_at: { $ref: "#/components/schemas/Time" }
         leaf: { type: string, contentEncoding: base64, description: The item as a Merkle leaf. }
@@ -2724,6 +2813,7 @@ components:
         cause: { $ref: "#/components/schemas/Cause" }
         carrier: { type: string, description: "That of the served call, or else the last one that was asked." }
         country: { type: string, description: The calling code of the dialled number., examples: ["+44"] }
+        region: { type: string, description: As in the feed. }
         hour: { $ref: "#/components/schemas/Time" }
         day: { type: string, format: date, description: In UTC. }
         count: { type: integer }
@@ -2745,6 +2835,24 @@ components:
         attempt: { type: string, description: The attempt that was reported or that caused the lock. }
         flow: { type: string }
         reason: { type: string, enum: [fraud], description: With subject_locked; a fraud report caused the lock. }
+        at: { $ref: "#/components/schemas/Time" }
+    DisputePage:
+      type: object
+      required: [origin, items]
+      properties:
+        origin: { type: string, description: Changes with a restore. }
+        items: { type: array, items: { $ref: "#/components/schemas/DisputeItem" } }
+        cursor: { $ref: "#/components/schemas/FeedCursor" }
+        flows: { $ref: "#/components/schemas/FeedFlows" }
+    DisputeItem:
+      type: object
+      required: [sequence, attempt, flow, state, claimed, at]
+      properties:
+        sequence: { type: integer }
+        attempt: { type: string }
+        flow: { type: string }
+        state: { $ref: "#/components/schemas/State", description: The outcome that stands. }
+        claimed: { type: string, enum: [verified, rejected], description: What the late callback has claimed. }
         at: { $ref: "#/components/schemas/Time" }
     OutcomeEvent:
       type: object
@@ -2770,6 +2878,14 @@ components:
         timestamp: { $ref: "#/components/schemas/Time" }
         origin: { type: string, description: The feed's origin. Compare sequences only within one origin. }
         data: { $ref: "#/components/schemas/Alert" }
+    DisputeEvent:
+      type: object
+      required: [type, timestamp, origin, data]
+      properties:
+        type: { type: string, enum: [dispute.raised] }
+        timestamp: { $ref: "#/components/schemas/Time" }
+        origin: { type: string, description: The feed's origin. Compare sequences only within one origin. }
+        data: { $ref: "#/components/schemas/DisputeItem" }
     CheckRequest:
       type: object
       required: [type, timestamp, data]
@@ -2813,7 +2929,7 @@ components:
       properties:
         name: { type: string }
         destination: { type: string, description: The URL without its path and query. }
-        stream: { type: string, enum: [outcomes, alerts] }
+        stream: { type: string, enum: [outcomes, alerts, disputes] }
         registered: { type: boolean, description: False until a leader has the endpoint in its configuration. }
         paused: { type: boolean, description: True until resume. }
         paused_until:

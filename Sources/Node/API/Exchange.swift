@@ -40,14 +40,14 @@ package final class Exchange {
     var waitsUntil: Instant?
     /// The client's limit on all waits together.
     var holdLimit: Duration?
+    /// Set only while requests are logged.
+    var logDetails: RequestLog.Details?
 
     init(_ request: Request, _ route: Route, context: UInt64, at now: Instant) {
         (self.request, self.route, self.context, startedAt) = (request, route, context, now)
         attempt = route.attemptID
         // The queue may refuse with 503, which `EventSource` never retries. Streams have a limit of their own.
-        let isStream =
-            (route.kind == .feed || route.kind == .alerts)
-            && FeedRequest.acceptsEvents(request.headers)
+        let isStream = route.kind.stream != nil && FeedRequest.acceptsEvents(request.headers)
         isBulkRead = route.kind.isBulkRead && !isStream
     }
 

@@ -42,6 +42,7 @@ package final class FrontEnd {
     private var awaitingChecks: [Exchange] = []
     private var actions: [Action] = []
     private let host: Host
+    private let requestLog: RequestLog?
     private let longestWait: Duration
 
     package init(
@@ -55,6 +56,7 @@ package final class FrontEnd {
         reader = OperationReader(configuration, secrets, metrics, host.log, random: host.random)
         renderer = ResponseRenderer(configuration, secrets, metrics)
         refusedOpens = RefusedOpens(secrets)
+        requestLog = configuration.log.hasRequests ? RequestLog(host.log) : nil
         calls = LiveCalls(configuration, secrets, metrics)
         queries = Queries(configuration, secrets, host.connections, metrics, host.log)
     }
@@ -104,11 +106,12 @@ package final class FrontEnd {
                 let advice = request.method == .delete ? Problem.cancelRoute : Problem.mainRoutes
                 problem.detail += "; \(advice)"
             }
-            refuse(unrouted: context, problem)
+            refuse(unrouted: context, problem, request: request)
             return nil
         }
         let exchange = Exchange(request, route, context: context, at: now)
         exchanges[context] = exchange
+        if requestLog != nil { exchange.logDetails = RequestLog.Details(request) }
         do {
             exchange.client = try access.client(of: request, exchange, at: clocks)
             try ContentCoding.check(request)
@@ -372,8 +375,10 @@ package final class FrontEnd {
 
     /// The connection has closed before its response.
     package func abandon(_ context: UInt64, _ replica: inout ReplicaNode) {
-        exchanges[context]?.attemptRequest?.handler.abandon(&replica, at: now)
-        exchanges[context] = nil
+        if let exchange = exchanges[context] {
+            exchange.attemptRequest?.handler.abandon(&replica, at: now)
+            close(exchange, status: queries.readers.isStreaming(exchange) ? 200 : 0)
+        }
         queries.readers.remove(context)
         needsTurn = true
     }
@@ -381,6 +386,7 @@ package final class FrontEnd {
     // MARK: 4. Render and respond
 
     private func render(_ reply: RequestReply, _ exchange: Exchange, _ replica: inout ReplicaNode) {
+        exchange.logDetails?.note(reply, &replica)
         if let action = calls.action(for: reply, exchange, replica, at: clocks) {
             return direct(exchange, action, &replica)
         }
@@ -440,9 +446,23 @@ package final class FrontEnd {
         // The time that a client asked to wait is not latency.
         let time = (queries.readers.remove(context) ?? now).nanoseconds(since: exchange.startedAt)
         metrics.answered(route, status: response.status, nanoseconds: time)
-        exchanges[context] = nil
+        close(exchange, status: response.status, headers: response.headers)
         // Only the public keys may be cached: a kept poll, read or health check would be stale.
         host.connections.respond(to: context, response, isCacheable: route == .proofKeys)
+    }
+
+    private func close(
+        _ exchange: Exchange,
+        status: Int,
+        headers: @autoclosure () -> Headers = Headers()
+    ) {
+        exchanges[exchange.context] = nil
+        requestLog?.write(
+            exchange,
+            status: status,
+            disposition: headers().first(AnswerBody.dispositionHeader.lowercased()),
+            at: now
+        )
     }
 
     package func refuse(_ exchange: Exchange, _ problem: Problem) {
@@ -456,8 +476,9 @@ package final class FrontEnd {
         respond(exchange, problem.response)
     }
 
-    package func refuse(unrouted context: UInt64, _ problem: Problem) {
+    package func refuse(unrouted context: UInt64, _ problem: Problem, request: Request? = nil) {
         metrics.answeredNoRoute(status: problem.status)
+        requestLog?.write(unrouted: request, status: problem.status)
         host.connections.respond(to: context, problem.response, isCacheable: false)
     }
 
@@ -486,7 +507,7 @@ package final class FrontEnd {
             case .read, .commit, .wait:
                 if case .nothing = exchange.wait {} else { needsTurn = true }
             case .respond(let response): respond(exchange, response)
-            case .streamEnded: exchanges[exchange.context] = nil
+            case .streamEnded: close(exchange, status: 200)
             case .holdCall(let reason): render(.unavailable(reason), exchange, &replica)
             case .foundAttempt(nil): throw access.refuseUnknownCall(exchange, &replica, at: clocks)
             case .foundAttempt(let attempt):
@@ -581,7 +602,7 @@ package final class FrontEnd {
         queries.readers.wakeForNewItems(replica)
         guard isSweep || shutdown.isRequested else { return }
         for stream in queries.readers.expire(isStopping: shutdown.isRequested, replica, at: now) {
-            exchanges[stream.context] = nil
+            close(stream, status: 200)
         }
         guard isSweep else { return }
         let isStopping = shutdown.deadline != nil

@@ -3,7 +3,7 @@ package import Verification
 /// The values that a reader wants feed items to have, in the terms by which a summary groups them.
 package struct FeedFilter: Hashable, Sendable {
     package static let dimensions: [Summary.Dimension] = [
-        .flow, .state, .cause, .carrier, .country,
+        .flow, .state, .cause, .carrier, .country, .region,
     ]
 
     /// An empty value asks for the items that have none.
@@ -24,6 +24,7 @@ extension FeedItem {
         case .cause: cause?.name
         case .carrier: carrier
         case .country: country
+        case .region: region
         case .hour, .day: nil
         }
     }

@@ -33,6 +33,8 @@ package struct IncomingCallback {
     private let checkers: [String]?
     /// The same digits without their final `#`; only the attempt tells which are meant.
     private var unterminated: (digits: [UInt8]?, shape: DigitsShape?, draw: DrawMatch)?
+    /// The shape of digits whose sender must not learn a spoken code.
+    private var withheldShape: DigitsShape?
     /// It is a poll that follows a gather without keys.
     private let followsSilence: Bool
     let sender: Sender
@@ -67,10 +69,16 @@ package struct IncomingCallback {
         unterminated = (bare.digits, bare.shape, bare.draw)
     }
 
+    /// Keeps the digits from asking for a spoken code: without their shape, a `speak` flow takes them for a typed code.
+    ///
+    /// An `approve` flow has no such code, and needs the shape to recognise drawn digits. So `prepare` restores it there.
+    package mutating func withholdShape() { withheldShape = command.shape.take() }
+
     /// Whether `prepare` has any use for the attempt's flow; most clusters have no checker.
     func needsFlow(in machine: borrowing StateMachine) -> Bool {
         command.event == .digits && command.entry == nil
-            && (machine.hasCheckers || hint != .none || unterminated != nil || repeatsOneKey)
+            && (machine.hasCheckers || hint != .none || unterminated != nil || repeatsOneKey
+                || withheldShape != nil)
     }
 
     private var repeatsOneKey: Bool {
@@ -91,7 +99,9 @@ package struct IncomingCallback {
             machine.codeShape(of: command.attempt)?.hasSymbols != true
         {
             (command.digits, command.shape, draw) = (bare.digits, bare.shape, bare.draw)
+            if withheldShape != nil { withholdShape() }
         }
+        if flow?.kind == .approve, let withheldShape { command.shape = withheldShape }
         command.draw = command.entry == nil ? draw : DrawMatch()
         if let flow, let keys, command.entry == nil {
             command.repeatsFraudKey = flow.repeatsFraudKey(

@@ -45,7 +45,9 @@ package struct Log {
     package var level: Level
     package let format: Format
     private let clock: () -> WallTime
-    private let sink: ([UInt8]) -> Void
+    private var sink: ([UInt8]) -> Void
+    /// Takes the lines of `bulk`, so that a slow reader loses those first.
+    package var bulkSink: (([UInt8]) -> Void)?
 
     /// Asks `clock` (UTC) once for each line that is written, and hands `sink` the whole line.
     package init(
@@ -58,6 +60,14 @@ package struct Log {
         self.format = format
         self.clock = clock
         self.sink = sink
+    }
+
+    /// A log for lines that come with every request; an operator asks for them by name, whatever the level.
+    package var bulk: Log {
+        var log = self
+        log.level = min(level, .info)
+        log.sink = bulkSink ?? sink
+        return log
     }
 
     package func debug(

@@ -98,9 +98,11 @@ package final class LineThread: Sendable {
     }
 
     /// Has a line written after all before it; never waits.
-    package func write(_ line: [UInt8]) {
+    ///
+    /// Bulk lines fill only half of the room, so that they displace no warning and no audit line.
+    package func write(_ line: [UInt8], isBulk: Bool = false) {
         add { waiting in
-            if waiting.bytes.count + line.count <= capacity {
+            if waiting.bytes.count + line.count <= (isBulk ? capacity / 2 : capacity) {
                 waiting.bytes += line
             } else {
                 waiting.lost += 1

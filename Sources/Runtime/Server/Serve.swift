@@ -53,7 +53,8 @@ package func serve(configurationAt path: String, joins: Bool = false) -> Int32 {
         return 1
     }
     defer { lines.finish(within: .seconds(1)) }
-    let log = Log(settings) { lines.write($0) }
+    var log = Log(settings) { lines.write($0) }
+    log.bulkSink = { lines.write($0, isBulk: true) }
     let warnings = configuration.warnings(with: secrets) + tls.warnings
     for warning in warnings + [configuration.floorWarning].compactMap(\.self) {
         log.warning("node", "check the configuration", ["finding": .text(warning)])

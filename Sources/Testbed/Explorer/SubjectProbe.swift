@@ -6,6 +6,10 @@ enum SubjectProbe: String, Hashable {
     case guessWithDelays = "many attempts guess PINs, and the checker answers wrong ones too late"
     case openAtOtherNode = "a node whose definition of the flow has no limit opens another attempt"
     case erase = "va_1 is erased"
+    // These need level 11.
+    case reportWrongCodes = "an IVR that judges the digits reports a wrong code on many attempts"
+    case playRecording = "a recording plays the same digits into many attempts"
+    case reportFraudInApp = "the app reports fraud on another attempt, after it has verified it"
 
     /// - Returns: the rule that was broken.
     func run(_ scenario: Scenario, _ node: inout Node) -> Rule? {
@@ -34,7 +38,44 @@ enum SubjectProbe: String, Hashable {
             let after = node.subject
             return (after.locks, after.failures) == (before.locks, before.failures)
                 ? nil : .lockLiftedByErasure
+        case .reportWrongCodes:
+            let judged = Self.countWrongEntries(scenario, &node) { attempt, node in
+                node.send(.outcome, for: attempt) {
+                    ($0.outcome, $0.reason) = (.rejected, .wrongCode)
+                }
+            }
+            return judged > Scenario.maxFailures ? .tooManyGuesses : nil
+        case .playRecording:
+            let judged = Self.countWrongEntries(scenario, &node) { attempt, node in
+                node.send(.answered, for: attempt) { _ in }
+                node.send(.digits, for: attempt) {
+                    ($0.digits, $0.shape) = ([0], DigitsShape(of: "000".utf8))
+                }
+            }
+            return judged > Scenario.maxFailures ? .tooManyGuesses : nil
+        case .reportFraudInApp:
+            node.commit(.open(scenario.open(3, by: node.origin())))
+            node.send(.outcome, for: 3) { $0.outcome = .verified }
+            node.send(.outcome, for: 3) { ($0.outcome, $0.reason) = (.rejected, .fraud) }
+            return node.isLocked ? nil : .reportNotSent
         }
+    }
+
+    /// Opens attempts under the flow's own limit until one is refused, and lets `guess` act on each.
+    private static func countWrongEntries(
+        _ scenario: Scenario,
+        _ node: inout Node,
+        guess: (_ attempt: Int, inout Node) -> Void
+    ) -> Int {
+        var count = 0
+        for attempt in 3..<Scenario.ids.count {
+            var open = scenario.open(attempt, by: node.origin())
+            open.flowLimits.guessLimit = open.guessLimit
+            guard case .opened = node.commit(.open(open)) else { break }
+            guess(attempt, &node)
+            count += node.timeline(attempt).count { $0.check == .wrong || $0.check == .wrongDraw }
+        }
+        return count
     }
 
     /// - Returns: how many entries the checker has seen.
@@ -57,5 +98,21 @@ enum SubjectProbe: String, Hashable {
             }
         }
         return node.entries.count { if case .reserved = $0.applied { true } else { false } }
+    }
+}
+
+extension Node {
+    /// Commits a callback of an IVR on the JSON API, under a new key.
+    fileprivate mutating func send(
+        _ event: EventKind,
+        for attempt: Int,
+        _ adjust: (inout Callback) -> Void
+    ) {
+        let key = CallbackKey(logged: "verdict/key/\(log.count)")
+        let id = Scenario.ids[attempt]
+        var callback = Callback(key, event, of: id, from: Callback.ownProvider, origin())
+        (callback.call, callback.level) = (Scenario.calls[0], machine.level)
+        adjust(&callback)
+        commit(.callback(callback))
     }
 }

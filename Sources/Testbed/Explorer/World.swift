@@ -61,7 +61,13 @@ struct World {
 
     private var possibleProbes: [SubjectProbe] {
         [isLocked ? .openAtOtherNode : .reportFraud] + (openAttempts.contains(0) ? [] : [.erase])
-            + (scenario.hasChecker && !isLocked ? [.guessWithDelays] : [])
+            + (scenario.hasChecker && !isLocked ? [.guessWithDelays] : []) + possibleClientProbes
+    }
+
+    private var possibleClientProbes: [SubjectProbe] {
+        guard scenario.flows[0].takesReasons, !isLocked else { return [] }
+        return [.reportWrongCodes, .reportFraudInApp]
+            + (scenario.drawsDigits ? [.playRecording] : [])
     }
 
     private var possibleChecks: [Event] {

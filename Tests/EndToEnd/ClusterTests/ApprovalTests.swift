@@ -138,7 +138,7 @@ extension ClusterTests {
                 let feed = try cluster.get("/v1/feed", at: 1).text
                 #expect(
                     feed.contains(#""state":"rejected","reason":"fraud""#)
-                        && feed.contains(#""state":"verified","index""#)
+                        && feed.contains(#""state":"verified","region""#)
                 )
                 #expect(try cluster.get("/v1/alerts?limit=2", at: 1).text.contains(first))
                 #expect(

@@ -519,6 +519,11 @@ class Check:
         page.sees("va_1", within="tbody")
         page.type("//label[contains(., 'Cause')]/select", "call not")
         page.sees("newest 1 outcome")
+        self.go("outcomes")
+        page.press("Summary")
+        page.type("//label[contains(., 'Causes by')]/select", "region")
+        page.sees("us-east", "wrong code", within=".splits")
+        page.look("summary-regions")
         for split, name in (("carrier", "trial"), ("country", "+1")):
             self.go("outcomes")
             page.press("Summary")

@@ -66,11 +66,8 @@ private struct Decision {
                 .refuses("/v1/feed?after=1"), .refuses("/v1/feed?after=1&wait=10"),
                 .refuses("/v1/feed?after=2"),
             ]
-        case .alerts:
-            [
-                .refuses("/v1/alerts"), .refuses("/v1/alerts?wait=10"),
-                .refuses("/v1/alerts?order=desc"),
-            ]
+        case .alerts, .disputes:
+            ["", "?wait=10", "?order=desc"].map { .refuses(route.template + $0) }
         case .findAttempts: [.refuses("/v1/attempts?call=c")]
         case .summary: [.refuses("/v1/summary")]
         case .showSubject: [.refuses("/v1/subjects/ann")]

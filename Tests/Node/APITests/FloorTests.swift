@@ -77,14 +77,6 @@ extension VirtualCluster {
         try awaitUnfinishedUpgrade()
     }
 
-    fileprivate func finishUpgrade() throws {
-        try eventually("the upgrade is finished", on: clock) {
-            try send("POST", "/v1/cluster/upgrade", at: 1, token: document.tokens.operate).status
-                == 200
-        }
-        try awaitReady()
-    }
-
     /// Whether a record comes back from its bytes as it is in memory, as after a restart.
     fileprivate func expectSameAfterRestart(_ attempt: String) throws {
         let targets = ["/v1/attempts/\(attempt)", "/v1/attempts/\(attempt)/timeline"]

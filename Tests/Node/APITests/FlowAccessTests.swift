@@ -43,7 +43,7 @@ struct FlowAccessTests {
             .backupLog,
             .confirmClock:
             .refused()
-        case .feed, .alerts: .filtered(["", "?order=desc"])
+        case .feed, .alerts, .disputes: .filtered(["", "?order=desc"])
         case .findAttempts: .filtered(["?subject=ann", "?call=CA1", "?state=open"])
         case .summary: .filtered(["?by=flow"])
         case .checkpoint, .checkpointKeys, .consistency, .cluster, .members, .carriers, .proofKeys,
@@ -93,6 +93,10 @@ struct FlowAccessTests {
                 #"{"event":"digits","call":"CA2","sequence":1,"digits":"9"}"#
             )
             #expect(try cluster.get("/v1/alerts", at: 1).text.contains("va_2"))
+            try cluster.ask("va_3", flow: "app")
+            for outcome in ["verified", "rejected"] { try cluster.reportOutcome("va_3", outcome) }
+            cluster.replicas.run(for: .seconds(1))
+            #expect(try cluster.get("/v1/disputes", at: 1).text.contains("va_3"))
             let committed = try cluster.commitIndex(at: 1)
 
             for route in RouteKind.allCases {

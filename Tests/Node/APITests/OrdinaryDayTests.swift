@@ -38,7 +38,7 @@ struct OrdinaryDayTests {
             DayWorld.Event.allCases, Maintenance.Procedure.allCases, Interruption.allCases,
             [
                 DayOperator.reread, DayWorld.overlap, DayPlan.paged, Maintenance.snapshot,
-                IVRCall.draw,
+                IVRCall.draw, DisputeOracle.draw,
             ],
             Incident.allCases.flatMap { incident in
                 Incident.Setting.allCases.map { "\(incident) \($0)" }

@@ -155,7 +155,7 @@ struct RestoreTests {
     }
 
     @Test(
-        "beside a founder of the previous release, the level stays and attempts stay open",
+        "beside a founder of the previous release, the level stays and attempts still expire",
         arguments: [false, true]
     )
     func previousRelease(isUpgraded: Bool) throws {
@@ -171,7 +171,7 @@ struct RestoreTests {
             for node in 1...2 { try cluster.start(node) }
             try cluster.awaitReady()
             #expect(try cluster.feedPage().origin != origin)
-            #expect(try cluster.attempt("va_1").state == (isUpgraded ? "expired" : "open"))
+            #expect(try cluster.attempt("va_1").state == "expired")
             #expect(
                 cluster.replicas.look(0) { $0.machine.level } == (isUpgraded ? .newest : .floor)
             )

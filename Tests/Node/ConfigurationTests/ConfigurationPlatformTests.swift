@@ -141,11 +141,8 @@ struct ConfigurationPlatformTests {
                 "Press 7 if you did not ask for it."
             )
         )
-        #expect(
-            try flow("kind: 'code', fraud_lock_seconds: 5").warnings == [
-                "flows.app.fraud_lock_seconds"
-            ]
-        )
+        // An IVR or an app can report fraud without a key.
+        #expect(try flow("kind: 'code', fraud_lock_seconds: 5").warnings.isEmpty)
     }
 
     @Test(

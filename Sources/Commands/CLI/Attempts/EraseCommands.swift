@@ -23,7 +23,7 @@ package enum EraseCommands {
         summary: "erase a subject and the details of all its attempts",
         example: "customer-7 --yes",
         details: """
-            Each attempt keeps only its ID, flow, outcome, cause, carrier, calling code and time.
+            Each attempt keeps only its ID, flow, outcome, cause, carrier, calling code, region and time.
             The subject's locks and counts end.
             Safe to repeat, and tries up to \(rounds) times after a 503. Exits 1 while one of the attempts is open.
 
@@ -41,7 +41,7 @@ package enum EraseCommands {
         summary: "erase the details of a decided attempt",
         example: "va_1 --yes",
         details: """
-            The attempt keeps only its ID, flow, outcome, cause, carrier, calling code and time.
+            The attempt keeps only its ID, flow, outcome, cause, carrier, calling code, region and time.
             Safe to repeat, and tries up to \(rounds) times
             after a 503. Exits 1 if the attempt is open or does not exist.
 

@@ -12,7 +12,7 @@ struct ExportRows {
     static let attemptColumns = [
         "attempt", "flow", "subject", "state", "cause", "opened_at", "decided_at", "language",
         "country", "carrier",
-        "wrong_codes", "repeated", "stale", "late", "contradicted",
+        "wrong_codes", "repeated", "stale", "late", "contradicted", "region",
     ]
     static let callColumns = [
         "call", "attempt", "flow", "carrier", "country", "state", "direction", "dial_status",
@@ -38,6 +38,7 @@ struct ExportRows {
             .count(counts.map { Int(clamping: $0.stale) }),
             .count(entries?.count { $0.disposition == "late" && !$0.isRoutine }),
             .count(counts.map { Int(clamping: $0.contradicted) }),
+            .text(item.region),
         ]
     }
 

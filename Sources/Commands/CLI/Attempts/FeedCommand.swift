@@ -3,7 +3,7 @@ import Glibc
 import HTTP
 import Reactor
 
-/// Prints the feed or the alerts, and moves to another node when one fails.
+/// Prints the feed, the alerts or the disputes, and moves to another node when one fails.
 package struct FeedCommand {
     package static let all = [
         command(
@@ -17,6 +17,12 @@ package struct FeedCommand {
             of: "alert",
             summary: "print fraud reports and locks in the order in which they happened",
             columns: "type, flow, attempt and any reason"
+        ),
+        command(
+            "disputes",
+            of: "dispute",
+            summary: "print the late callbacks that contradict an outcome",
+            columns: "the outcome that stands, flow, attempt and the claim"
         ),
     ]
 
@@ -146,6 +152,7 @@ extension FeedPage.Item {
         return [
             "\(sequence)", decided_at ?? at, what, flow, attempt, reason,
             cause == reason ? nil : cause, after_restore == true ? "after_restore" : nil,
+            claimed.map { "claimed \($0)" },
         ].compactMap(\.self)
             .joined(separator: "  ")
     }

@@ -90,7 +90,8 @@ package enum SearchCommands {
         let client = try ClusterClient(arguments)
         // The response is the same whether or not there was a lock. An operator may lack the token to read.
         let before = try? client.send(.subject(name)).decoded()
-        let reply = try client.send(.unlock(name))
+        // One key for all nodes: a request that one of them delays must not end a later lock.
+        let reply = try client.send(.unlock(name, key: "unlock-\(randomHex(bytes: 12))"))
         if reply.isSuccess, before?.locked == false {
             let reason =
                 before?.attempt_limits == nil

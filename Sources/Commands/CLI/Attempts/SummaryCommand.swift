@@ -96,6 +96,7 @@ extension SummaryPage.Group {
         case .cause: cause
         case .carrier: carrier
         case .country: country
+        case .region: region
         case .hour: hour
         case .day: day
         }

@@ -24,7 +24,8 @@ enum SampleFlows {
               entry_prompt: "To approve, enter {drawn_digits} now. \(SamplePrompts.reportWithPound)",
               \(SamplePrompts.variables)
               decimal_mark: "\(decimalMark)",
-              max_attempts: { count: 5, seconds: 600 }, fraud_lock_seconds: 86400,
+              max_attempts: { count: 5, seconds: 600 }, max_failures: 5, lock_seconds: 900, max_locks: 4,
+              fraud_lock_seconds: 86400,
             },
             // Open it with challenge.generate, and show the code to the payer.
             transfer: {

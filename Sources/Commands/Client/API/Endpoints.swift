@@ -104,8 +104,9 @@ extension Endpoint {
         Self(.get, "/v1/subjects/\(APIPath.escaped(name))", as: .read)
     }
 
-    package static func unlock(_ name: String) -> Self where Body == SubjectState {
+    package static func unlock(_ name: String, key: String) -> Self where Body == SubjectState {
         Self(.post, "/v1/subjects/\(APIPath.escaped(name))/unlock", as: .operate)
+            .adding("Idempotency-Key", key)
     }
 
     package static func erase(subject name: String) -> Self where Body == Erased {

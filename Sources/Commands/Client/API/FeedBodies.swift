@@ -1,10 +1,11 @@
-/// A page of the feed or of the alerts.
+/// A page of the feed, the alerts or the disputes.
 package struct FeedPage: Decodable {
-    /// An alert has `type` and `at`; an outcome has the other optional members.
+    /// An alert has `type` and `at`, and a dispute `state`, `claimed` and `at`; the others are an outcome's.
     package struct Item: Decodable {
         package var sequence: UInt64
         package var attempt, flow: String
         package var type, state, reason, cause, country, carrier, decided_at, leaf, at: String?
+        package var region, claimed: String?
         package var index: UInt64?
         package var after_restore: Bool?
     }
@@ -41,7 +42,7 @@ package struct WebhookList: Decodable {
 
 package struct SummaryPage: Decodable {
     package struct Group: Decodable {
-        package var flow, state, cause, carrier, country, hour, day: String?
+        package var flow, state, cause, carrier, country, region, hour, day: String?
         package var count, verified: Int
     }
 

@@ -182,6 +182,7 @@ extension StateMachine {
             bytes.append(optional: retention.lastErasure) { $0.append(varint: $1.milliseconds) }
         }
         if level >= .ten { bytes.append(retention.hasErased ? 1 : 0) }
+        if level >= .eleven { disputes.encode(into: &bytes) }
         if level >= .six {
             calendar.encode(into: &bytes)
             bytes.append(varint: retention.idMark.milliseconds)
@@ -263,6 +264,7 @@ extension StateMachine {
             }
         }
         if level >= .ten { retention.hasErased = try reader.flag("has erased") }
+        if level >= .eleven { disputes = try DisputeStream(from: &reader) }
         retention.idMark = retention.forgetMark
         if level >= .six {
             calendar = try ClusterCalendar(from: &reader)

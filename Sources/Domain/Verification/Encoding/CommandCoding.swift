@@ -89,6 +89,7 @@ extension Command {
             bytes.append(Kind.unlock.rawValue)
             bytes.append(text: unlock.subject)
             bytes.append(unlock.request)
+            if let key = unlock.key { bytes.append(fixed: key.digest) }
         case .webhook(let command):
             bytes.append(Kind.webhook.rawValue)
             command.encode(into: &bytes)
@@ -147,9 +148,9 @@ extension Command {
         case .settings: self = .settings(try RetentionSettings(from: &reader))
         case .feedOrigin: self = .feedOrigin(try reader.fixed())
         case .unlock:
-            self = .unlock(
-                Unlock(subject: try reader.text("subject"), request: try reader.request())
-            )
+            var unlock = Unlock(subject: try reader.text("subject"), request: try reader.request())
+            if version >= .eleven { unlock.key = UnlockKey(digest: try reader.fixed()) }
+            self = .unlock(unlock)
         case .webhook: self = .webhook(try WebhookCommand(from: &reader))
         case .cosigner: self = .cosigner(try Cosigner(from: &reader))
         case nil: throw .unknownCommand(kind)
@@ -382,6 +383,7 @@ extension Callback {
         bytes.append(terminator.rawValue)
         if entry != nil { bytes.append(text: checkError) }
         if level >= .seven { bytes.append(optionalText: account) }
+        if level >= .eleven, outcome == .rejected { bytes.append(orZero: reason) }
         guard level >= .six, event == .digits else { return }
         bytes.append(varint: UInt64(draw.agentKeys))
         bytes.append(repeatsFraudKey ? 1 : 0)
@@ -439,6 +441,7 @@ extension Callback {
             if entry != nil { checkError = try reader.text("check error") }
         }
         if level >= .seven { account = try reader.optionalText("account") }
+        if level >= .eleven, outcome == .rejected { reason = try reader.rawOrZero("reason") }
         guard level >= .six, event == .digits else { return }
         (draw.agentKeys, repeatsFraudKey) = try (reader.number("draw"), reader.flag("fraud keys"))
     }

@@ -68,6 +68,11 @@ extension AttemptRecord {
         }
         if level >= .six { bytes.append(varint: leadAtOpen) }
         if level >= .ten { appendLines(to: &bytes) { callbacks[$0].isKeyExhausted } }
+        if level >= .eleven {
+            for at in callbacks.indices where callbacks[at].outcome == .rejected {
+                bytes.append(orZero: callbacks[at].reason)
+            }
+        }
         guard flow.definition.checker != nil else { return }
         bytes.append(varint: UInt64(checks.requests.count))
         for check in checks.requests { check.encode(into: &bytes, at: level) }
@@ -221,6 +226,11 @@ extension AttemptRecord {
             if level >= .six { leadAtOpen = try reader.varint() }
             if level >= .ten {
                 try readLines(\.isKeyExhausted, named: "exhausted key", from: &reader)
+            }
+            if level >= .eleven {
+                for at in callbacks.indices where callbacks[at].outcome == .rejected {
+                    callbacks[at].reason = try reader.rawOrZero("reason")
+                }
             }
             if self.flow.definition.checker != nil {
                 for _ in 0..<(try reader.count(ofAtLeast: 20)) {

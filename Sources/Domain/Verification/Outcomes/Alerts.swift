@@ -1,9 +1,3 @@
-/// One of the two gapless sequences that consumers follow; they share pages, paging and webhooks.
-package enum FeedStream: String, Hashable, Sendable, CaseIterable {
-    case outcomes, alerts
-
-}
-
 /// An event other than an outcome that other systems have to act on.
 package enum AlertType: UInt8, Hashable, Sendable {
     /// Once per attempt, also after its decision.
@@ -30,19 +24,12 @@ extension StateMachine {
         guard clusterRules.hasAlerts else { return }
         var entry: [UInt8] = []
         FeedEntry.encode(
-            attempts[position],
-            alert: alert,
+            .alert(alert),
+            of: attempts[position],
             isFraud: isFraud,
             at: moment,
             into: &entry
         )
         append(entry, to: .alerts, at: moment.time)
-    }
-}
-
-extension StateMachine {
-    /// False only for stored data that is older than the stream.
-    package func has(_ stream: FeedStream) -> Bool {
-        stream == .alerts ? clusterRules.hasAlerts : clusterRules.hasFeed
     }
 }

@@ -1,6 +1,6 @@
 /// A callback after the decision that claims another outcome.
 ///
-/// It is derived from the attempt's callbacks, and never stored.
+/// It is derived from the attempt's callbacks; `DisputeStream` stores the first of each claim.
 package struct Dispute: Hashable, Sendable {
     package let index: EntryIndex
     package var at: LogTime
@@ -15,7 +15,7 @@ package struct Dispute: Hashable, Sendable {
         guard attempt.state(before: position).isTerminal else { return nil }
         let line = attempt.callbacks[position]
         let claim = line.check == .right ? .verified : line.outcome?.state
-        guard let claim, claim != attempt.state else { return nil }
+        guard let claim, claim != attempt.state, line.reason != .fraud else { return nil }
         index = line.index
         at = line.at
         event = line.event

@@ -1,7 +1,7 @@
 internal import Digest
 internal import Text
 
-/// One terminal outcome, or one alert; it never changes, and is the same on every node.
+/// One terminal outcome, alert or dispute; it never changes, and is the same on every node.
 package struct FeedItem: Hashable, Sendable {
     /// Counted from 0 without gaps, in the order of the decisions.
     package var sequence: UInt64
@@ -9,7 +9,7 @@ package struct FeedItem: Hashable, Sendable {
     package var flow: String
     package var state: AttemptState
     package var index: EntryIndex
-    /// For an alert, when it was raised.
+    /// For an alert or a dispute, when it was raised.
     package var decidedAt: LogTime
     /// The date of `decidedAt`.
     package var date: LogTime
@@ -22,10 +22,16 @@ package struct FeedItem: Hashable, Sendable {
     /// These two are set if Verdict has placed the call; the country is a calling code, such as `+33`.
     package var carrier: String?
     package var country: String?
-    /// `nil` for an outcome.
+    /// Where the attempt was decided, or last heard of; no part of the leaf.
+    package var region: String?
+    /// Set for an alert.
     package var alert: AlertType?
+    /// Set for a dispute, whose `state` is the outcome that stands.
+    package var claimed: AttemptState?
     /// The item as a Merkle leaf; docs/internals/storage.md has its bytes.
     package var leaf: [UInt8]
+
+    package var isOutcome: Bool { alert == nil && claimed == nil }
 }
 
 /// The position of the feed, and its unfinished page; full pages are index records.
@@ -141,98 +147,7 @@ extension ByteReader {
     }
 }
 
-/// An item as a page stores it.
-struct FeedEntry {
-    let moment: Moment
-    let state: AttemptState
-    let flow: Int
-    let attempt: ArraySlice<UInt8>
-    /// Empty in an alert.
-    let commitment: ArraySlice<UInt8>
-    let isFraud: Bool
-    let dialFailure: DialFailure?
-    let alert: AlertType?
-    var cause: OutcomeCause?
-    /// Empty and 0 unless Verdict has placed the call.
-    private(set) var carrier: ArraySlice<UInt8> = []
-    private(set) var callingCode: UInt16 = 0
-
-    /// In the place of an alert's type: the cause, the carrier and the calling code follow the commitment.
-    private static let explained: UInt8 = 7
-
-    /// From level 3 on, the state's byte also has a dial failure in bit 3, the alert's type in bits 4 to 6, and fraud in bit 7.
-    ///
-    /// Bits 3 and 7 together stand for `noCallback`.
-    static func encode(
-        _ record: AttemptRecord,
-        alert: AlertType? = nil,
-        isFraud: Bool,
-        at moment: Moment,
-        commitment: [UInt8] = [],
-        into bytes: inout [UInt8]
-    ) {
-        bytes.append(varint: moment.index.number)
-        bytes.append(fixed: moment.time.milliseconds)
-        let failure = alert == nil ? record.dialFailure : nil
-        let reason: UInt8 =
-            isFraud ? 0x80 : failure == .notPlaced ? 0x08 : failure == .noCallback ? 0x88 : 0
-        let isExplained =
-            alert == nil && record.attemptRules.explainsOutcomes
-            && (record.state != .verified || record.dialing != nil)
-        let type = isExplained ? explained : alert?.rawValue ?? 0
-        bytes.append(record.state.rawValue | type << 4 | reason)
-        bytes.append(varint: UInt64(record.flow.number))
-        bytes.append(text: record.id.text)
-        bytes.append(counted: commitment)
-        guard isExplained else { return }
-        bytes.append(orZero: record.verdict?.cause)
-        bytes.append(text: record.dialing?.carrier ?? "")
-        bytes.append(varint: UInt64(record.dialing?.destination.callingCode ?? 0))
-    }
-
-    init(from reader: inout ByteReader) throws(CommandDecodeError) {
-        moment = Moment(
-            index: EntryIndex(try reader.varint()),
-            time: LogTime(milliseconds: try reader.fixed())
-        )
-        let byte = try reader.byte()
-        (isFraud, alert) = (byte & 0x88 == 0x80, AlertType(rawValue: byte >> 4 & 7))
-        dialFailure = byte & 0x08 == 0 ? nil : byte & 0x80 == 0 ? .notPlaced : .noCallback
-        let isExplained = byte >> 4 & 7 == Self.explained
-        guard let state = AttemptState(rawValue: byte & 0x07),
-            alert != nil || isExplained || byte & 0x70 == 0
-        else { throw .invalid(field: "state") }
-        self.state = state
-        flow = try reader.number("flow")
-        attempt = try reader.counted()
-        commitment = try reader.counted()
-        guard Token.isValid(attempt) else { throw .invalid(field: "attempt") }
-        guard isExplained else { return }
-        cause = try reader.rawOrZero("cause")
-        carrier = try reader.counted()
-        callingCode = try reader.number("calling code")
-    }
-
-    static let leafVersion: UInt8 = 1
-
-    /// Appends the Merkle leaf; published hashes depend on these bytes, so they must never change.
-    func appendLeaf(sequence: UInt64, flow: FlowDigest, date: LogTime, to leaf: inout [UInt8]) {
-        leaf.reserveCapacity(96 + attempt.count)
-        leaf.append(FeedEntry.leafVersion)
-        leaf.append(fixed: sequence.byteSwapped)
-        leaf.append(fixed: moment.index.number.byteSwapped)
-        leaf.append(fixed: date.milliseconds.byteSwapped)
-        leaf.append(state.rawValue)
-        leaf.append(span: flow.bytes.span)
-        leaf.append(UInt8(attempt.count))
-        leaf.append(contentsOf: attempt)
-        leaf.append(contentsOf: commitment)
-    }
-}
-
 extension StateMachine {
-    package func feed(_ stream: FeedStream) -> Feed { stream == .outcomes ? feed : alerts }
-
     /// Appends the outcome of an attempt that has just been decided.
     mutating func appendToFeed(_ position: Int) {
         guard clusterRules.hasFeed, let moment = attempts[position].verdict?.moment else { return }
@@ -240,8 +155,11 @@ extension StateMachine {
         entry.reserveCapacity(128)
         let isFraud = attempts[position].isFraud && clusterRules.acknowledgesFraud
         attempts.read(position) {
-            let commitment = $0.commitment(calendar, restores)
-            FeedEntry.encode($0, isFraud: isFraud, at: moment, commitment: commitment, into: &entry)
+            let outcome = FeedEntry.Content.outcome(
+                commitment: $0.commitment(calendar, restores),
+                region: clusterRules.locatesOutcomes ? $0.newestRegion : nil
+            )
+            FeedEntry.encode(outcome, of: $0, isFraud: isFraud, at: moment, into: &entry)
         }
         if attempts.read(position, { restores.marks($0) }) {
             restores.markItem(feed.count, of: attempts[position])
@@ -252,7 +170,7 @@ extension StateMachine {
 
     mutating func append(_ entry: [UInt8], to stream: FeedStream, at time: LogTime) {
         digest.fold { $0.append(span: entry.span) }
-        let isFull = stream == .outcomes ? feed.append(entry) : alerts.append(entry)
+        let isFull = update(stream) { $0.append(entry) }
         if isFull { finishPage(of: stream, at: time) }
     }
 
@@ -262,9 +180,7 @@ extension StateMachine {
         let leaves = decodeChecked(entries[...]) { reader throws(CommandDecodeError) in
             try leafHashes(all, inPageFrom: all.lowerBound, from: &reader)
         }
-        let head =
-            stream == .outcomes
-            ? feed.finishPage(leaves: leaves) : alerts.finishPage(leaves: leaves)
+        let head = update(stream) { $0.finishPage(leaves: leaves) }
         putIndex(.page(page, of: stream), time: time) {
             $0.append(hashes: head.frontier)
             $0.append(hashes: head.completed)
@@ -382,11 +298,20 @@ extension FeedItem {
             cause: entry.cause,
             carrier: entry.carrier.isEmpty ? nil : String(bounded: entry.carrier),
             country: entry.callingCode == 0 ? nil : "+\(entry.callingCode)",
+            region: entry.region.isEmpty ? nil : String(bounded: entry.region),
             alert: entry.alert,
+            claimed: entry.claimed,
             leaf: leaf
         )
     }
 
     /// The leaf's hash as RFC 6962 defines it.
     package var leafHash: [UInt8] { Merkle.leafHash(leaf) }
+}
+
+extension AttemptRecord {
+    /// The region of the newest callback, or else of the open; a deciding callback has just been recorded.
+    fileprivate var newestRegion: String {
+        callbacks.isEmpty ? origin.region : callbacks[callbacks.count - 1].origin.region
+    }
 }

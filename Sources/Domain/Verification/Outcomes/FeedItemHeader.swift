@@ -4,7 +4,7 @@ package struct FeedItemHeader: Equatable {
     package let flow: String
     package let state: AttemptState
     package let index: EntryIndex
-    package let isAlert: Bool
+    package let isOutcome: Bool
 }
 
 extension FeedItem {
@@ -14,7 +14,7 @@ extension FeedItem {
             flow: flow,
             state: state,
             index: index,
-            isAlert: alert != nil
+            isOutcome: isOutcome
         )
     }
 }
@@ -43,7 +43,7 @@ extension StateMachine {
                     flow: flowList[entry.flow].definition.name,
                     state: entry.state,
                     index: entry.moment.index,
-                    isAlert: entry.alert != nil
+                    isOutcome: entry.isOutcome
                 )
                 if matches(header) { return sequence }
             }

@@ -49,8 +49,9 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
         if let deciding = verdict.callback.map({ attempt.callbacks[$0] }) {
             return switch (deciding.event, deciding.check) {
             case (.cancel, _): .cancelled
-            case (.outcome, _): .reported
             case (_, .fraud): .fraud
+            case (.outcome, .wrong): .wrongCode
+            case (.outcome, _): .reported
             case (_, .locked): .locked
             default: verdict.locksSubject ? .locked : .wrongCode
             }

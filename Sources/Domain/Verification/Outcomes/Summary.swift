@@ -3,7 +3,7 @@ import Text
 /// Counts of the outcomes of a period, taken from the feed's pages.
 package struct Summary: Sendable {
     package enum Dimension: String, Sendable, CaseIterable {
-        case flow, state, cause, carrier, country, hour, day
+        case flow, state, cause, carrier, country, region, hour, day
     }
 
     /// A value is absent if it is not known, or was not asked for.
@@ -13,6 +13,7 @@ package struct Summary: Sendable {
         package let cause: OutcomeCause?
         package let carrier: String?
         package let callingCode: UInt16?
+        package let region: String?
         /// The start of its hour, or else of its day, in milliseconds since the Unix epoch.
         package let start: UInt64
         package fileprivate(set) var count: UInt64 = 0
@@ -21,7 +22,7 @@ package struct Summary: Sendable {
 
     private struct Key: Hashable {
         var flow: String?, state: AttemptState?, cause: OutcomeCause?, carrier: String?
-        var callingCode: UInt16?, start: UInt64 = 0
+        var callingCode: UInt16?, region: String?, start: UInt64 = 0
     }
 
     package static let maxGroups = 10_000
@@ -83,6 +84,7 @@ package struct Summary: Sendable {
                     key.carrier = String(bounded: entry.carrier)
                 }
             case .country: if entry.callingCode > 0 { key.callingCode = entry.callingCode }
+            case .region: if !entry.region.isEmpty { key.region = String(bounded: entry.region) }
             case .hour: key.start = time - time % 3_600_000
             case .day: key.start = max(key.start, time - time % 86_400_000)
             }
@@ -97,6 +99,7 @@ package struct Summary: Sendable {
                     cause: key.cause,
                     carrier: key.carrier,
                     callingCode: key.callingCode,
+                    region: key.region,
                     start: key.start
                 )
             )

@@ -164,14 +164,18 @@ extension StateMachine {
 /// Each stream has its own sequence, so an endpoint that changes its stream must not keep its cursor.
 extension FeedStream {
     /// No endpoint's name has a slash.
-    private static let alertPrefix = "alerts/"
+    private var webhookPrefix: String {
+        switch self {
+        case .outcomes: ""
+        case .alerts: "alerts/"
+        case .disputes: "disputes/"
+        }
+    }
 
     package init(ofWebhookState name: String) {
-        self = name.utf8.starts(with: FeedStream.alertPrefix.utf8) ? .alerts : .outcomes
+        self = Self.allCases.last { name.utf8.starts(with: $0.webhookPrefix.utf8) } ?? .outcomes
     }
 
     /// The name under which the state keeps an endpoint's progress.
-    package func webhookState(of endpoint: String) -> String {
-        self == .alerts ? FeedStream.alertPrefix + endpoint : endpoint
-    }
+    package func webhookState(of endpoint: String) -> String { webhookPrefix + endpoint }
 }

@@ -42,7 +42,7 @@ extension AttemptRecord {
             isFree: isFree,
             isOutsider: isOutsider,
             call: callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil,
-            isLastGuess: standing.isLastGuess
+            isLastGuess: standing.isLastGuess && (check != .wrongDraw || standing.countsDraw)
         )
     }
 
@@ -77,6 +77,7 @@ extension AttemptRecord {
     }
 
     private func compare(_ callback: Callback) -> DigitsCheck? {
+        if let reason = callback.reason, attemptRules.takesReasons { return reason.check }
         guard attemptRules.classifiesEntries, callback.event == .digits,
             flow.definition.kind != .confirm
         else {
@@ -267,7 +268,8 @@ extension AttemptRecord {
         guard subject.isEmpty || generatedCode != nil || wasInTime else { return false }
         let end = expiryDate.advanced(bySeconds: Self.lateComparisonSeconds)
         let compared = callbacks.filter {
-            $0.disposition != .accepted && ($0.check == .right || $0.check == .wrong)
+            $0.event == .digits && $0.disposition != .accepted
+                && ($0.check == .right || $0.check == .wrong)
         }
         return Set(compared.map(\.digits) + [callback.digits]).count <= Self.maxLateComparisons
             && callback.origin.receivedAt.milliseconds < end.milliseconds

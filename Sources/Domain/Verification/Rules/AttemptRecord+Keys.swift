@@ -76,8 +76,13 @@ extension AttemptRecord {
 
     func mayReportFraud(_ call: String?) -> Bool { keys.fraudKey != nil && hasPrompted(call) }
 
+    /// Whether a call has pressed the fraud key.
+    ///
+    /// A client's report does not count here. It can come at any time, so no late callback could be answered without
+    /// the log if it changed the answers to others.
     func hasReportedFraud(_ call: String?) -> Bool {
-        keys.firstFraudReport != nil && callbacks.contains { $0.check == .fraud && $0.call == call }
+        keys.firstFraudReport != nil
+            && callbacks.contains { $0.check == .fraud && $0.event == .digits && $0.call == call }
     }
 
     /// When the first fraud report was committed, even a late one.

@@ -72,6 +72,7 @@ extension AttemptRecord {
         case .decide:
             // An outcome that names none claims nothing; it is recorded like any other callback.
             if let claim = kind.claim { decide(claim, at: moment, by: callbacks.count) }
+            verdict?.isFraud = kind.check == .fraud
             return (.accepted, .noted)
         // The state machine turns polls away before they reach an attempt.
         case .unlogged: return (.stale, .noted)
@@ -125,8 +126,9 @@ extension AttemptRecord {
         case .ignored, .agentKey, .unchecked, .incomplete, .duplicate, .loneFraudKey: break
         case .keyPress: if callback.status == nil { graceEnds = nil }
         case .wrongDraw:
-            if drawsLeft(after: callbacks.count) == 1, needsCall {
+            if drawsLeft(after: callbacks.count) == 1 && needsCall || kind.isLastGuess {
                 decide(.rejected, at: moment, by: callbacks.count)
+                verdict?.locksSubject = kind.isLastGuess
             }
         case _ where flow.definition.kind == .confirm: break
         case _ where !canJudgeDigits: holdsUnjudgedDigits = true

@@ -88,6 +88,10 @@ extension AttemptRecord {
 
     /// A call's first fraud report and its readings of the code are recorded even if the attempt is full.
     private func isBoundedPerCall(_ callback: Callback, _ check: DigitsCheck?) -> Bool {
+        // No prompt bounds the calls that a client's report may name, so only the attempt's first one is exempt.
+        if check == .fraud, callback.event == .outcome {
+            return !callbacks.contains { $0.event == .outcome && $0.check == .fraud }
+        }
         if check == .fraud {
             return attemptRules.acknowledgesFraud && !hasReportedFraud(callback.call)
         }
@@ -154,8 +158,8 @@ extension AttemptRecord {
                 callback,
                 disposition: .mismatched,
                 differs: differs,
-                // It costs no try, so the timeline of an open attempt must not judge it.
-                check: state == .open ? nil : check(callback),
+                // It costs no try, so the timeline of an open attempt must not judge it. A refused reason does nothing.
+                check: state == .open || callback.event == .outcome ? nil : check(callback),
                 reply: callbacks[first].reply,
                 at: moment
             )
@@ -189,6 +193,7 @@ extension AttemptRecord {
             triesUsed: triesUsed
         )
         line.check = check
+        if attemptRules.takesReasons { line.reason = callback.reason }
         if attemptRules.recordsCallDetails {
             (line.answeredBy, line.publicOrigin) = (callback.answeredBy, callback.publicOrigin)
         } else {

@@ -197,7 +197,8 @@ extension AttemptRecord {
             if let target = targets.first(where: { $0.state == state }) {
                 answer.next = .redirect(url: target.url)
                 answer.proof = proof(for: call, decidedAt: verdict.moment.time)
-            } else if isFraud {
+            } else if isFraud, flow.definition.fraudKey != nil {
+                // Only a flow with that key must translate this prompt.
                 answer.prompt = .fraud
             } else if flow.definition.kind == .approve, state == .verified {
                 answer.prompt = .approved
@@ -389,7 +390,7 @@ extension AttemptRecord {
         line.isTurnedAway = record.reply == .turnedAway && record.disposition != .mismatched
         line.isTransferred = record.reply == .agent && record.disposition != .mismatched
         line.wasReceivedInTime =
-            record.check != nil && line.stateBefore == .expired
+            record.check != nil && record.event != .outcome && line.stateBefore == .expired
             && record.origin.receivedAt.milliseconds < expiryDate.milliseconds
         line.disposition = record.disposition
         line.differs = record.differs.names

@@ -48,6 +48,8 @@ package struct Callback: Hashable, Sendable {
     package var checkError = ""
     /// The platform's account that the sender's secret is tied to, if any; needs level 7.
     package var account: String?
+    /// Only beside the outcome `rejected`; needs level 11.
+    package var reason: RejectionReason?
 
     /// The provider of callbacks in Verdict's own form.
     package static let ownProvider = "verdict"

@@ -122,6 +122,8 @@ struct CallbackRecord: Sendable {
     var isFollowedBySilence = false
     /// Every further entry under its idempotency key is refused; only in attempts of level 10.
     var isKeyExhausted = false
+    /// Only in attempts of level 11.
+    var reason: RejectionReason?
 
     init(
         _ callback: Callback,
@@ -159,7 +161,7 @@ struct CallbackRecord: Sendable {
         if channel != other.channel { fields.insert(.channel) }
         if digits != other.digits { fields.insert(.digits) }
         if event != other.event { fields.insert(.event) }
-        if outcome != other.outcome { fields.insert(.outcome) }
+        if outcome != other.outcome || reason != other.reason { fields.insert(.outcome) }
         if provider != other.provider { fields.insert(.provider) }
         if sequence != other.sequence { fields.insert(.sequence) }
         if status != other.status { fields.insert(.status) }

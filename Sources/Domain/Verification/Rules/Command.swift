@@ -34,7 +34,8 @@ package enum Command: Hashable, Sendable {
         case .callback(let callback): callback.level
         case .defineFlow(let flow): flow.level
         case .repeats, .tick, .settings, .readmit, .checkDigest: .one
-        case .feedOrigin, .unlock, .webhook, .cosigner: .two
+        case .feedOrigin, .webhook, .cosigner: .two
+        case .unlock(let unlock): unlock.key == nil ? .two : .eleven
         case .dial(let command): command.level
         case .clock: .six
         case .erase(let erasure): erasure.liftsProtections ? .four : .three

@@ -164,6 +164,18 @@ struct Rules: Sendable {
     var indexesPlacedCalls: Bool { level >= .ten }
     /// Platforms speak the languages that they added in 2025.
     var hasLanguagesOf2025: Bool { level >= .ten }
+
+    // MARK: Level 11
+
+    /// An unlock can carry an idempotency key.
+    var takesUnlockKeys: Bool { level >= .eleven }
+    /// In a flow with its own guess limit, wrong drawn digits count as wrong codes.
+    var countsWrongDraws: Bool { level >= .eleven }
+    /// A reported rejection can say that the code was wrong, or that the person reports fraud.
+    var takesReasons: Bool { level >= .eleven }
+    var hasDisputeStream: Bool { level >= .eleven }
+    /// An outcome in the feed names its region.
+    var locatesOutcomes: Bool { level >= .eleven }
 }
 
 extension FeatureLevel { var rules: Rules { Rules(level: self) } }

@@ -32,6 +32,7 @@ package struct StateMachine: ~Copyable {
     package internal(set) var feed = Feed()
     /// Fraud reports and locks; it has the origin of `feed`.
     package internal(set) var alerts = Feed()
+    var disputes = DisputeStream()
     /// In the order of their registration.
     package internal(set) var webhooks: [WebhookState] = []
     /// The nodes that have published keys, in the order of publication.
@@ -158,6 +159,9 @@ package struct StateMachine: ~Copyable {
         _ = begin(index, time)
         if !clusterRules.hasFeed { feed.pageSize = limits.feedPage }
         if !clusterRules.hasAlerts, wanted.rules.hasAlerts { alerts.pageSize = limits.feedPage }
+        if !clusterRules.hasDisputeStream, wanted.rules.hasDisputeStream {
+            disputes = DisputeStream(since: index, pageSize: limits.feedPage)
+        }
         if wanted.rules.hasUpkeep { upkeep.start(at: time, every: limits.upkeepSeconds) }
         // Older levels do not tell an erasure that has found nothing.
         let mayHaveErased = !clusterRules.limitsLogAfterErasure && retention.lastErasure != nil
@@ -453,7 +457,12 @@ package struct StateMachine: ~Copyable {
             indexIfNamed(newCall, of: position)
             // The checker has judged the guess, even if the attempt was decided meanwhile.
             let isLateGuess = callback.entry == .wrong && decision.disposition == .late
-            let isWrong = attempts[position].triesUsed > tries || isLateGuess
+            let isWrong =
+                isLateGuess
+                || decision.disposition == .accepted
+                    && attempts.read(position) {
+                        $0.isWrongGuess(usingTry: $0.triesUsed > tries, standing)
+                    }
             if isWrong || state == .open && attempts[position].state == .verified {
                 countGuess(of: position, isWrong: isWrong, at: moment)
             }
@@ -466,6 +475,7 @@ package struct StateMachine: ~Copyable {
                 let dispute = attempts.read(position, { Dispute(callback: newLine, of: $0) })
             {
                 observe({ .disputed($0.id, outcome: state, dispute) }, of: position)
+                raise(dispute, for: position)
             }
             let newDeadline = attempts.read(position) { $0.deadline }
             if newDeadline != deadline { deadlines.set(newDeadline, of: position) }
@@ -599,6 +609,11 @@ package struct StateMachine: ~Copyable {
     /// The client that opened an attempt; level 1 records none, and retention removes it.
     package func opener(of attempt: AttemptID) -> String? {
         look(attempt) { $0.origin.client } ?? nil
+    }
+
+    /// The entry that opened an attempt; retention removes it.
+    package func openIndex(of attempt: AttemptID) -> EntryIndex? {
+        look(attempt) { $0.isCompact ? nil : $0.opened.index } ?? nil
     }
 
     package func codeShape(of attempt: AttemptID) -> DigitsShape? {

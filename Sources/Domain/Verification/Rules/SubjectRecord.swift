@@ -26,6 +26,8 @@ package struct SubjectView: Hashable, Sendable {
     package var newestAttempt: AttemptID?
     /// Set while the number of its newest dial has used up its calls, if the reader has asked for that.
     package var dialLimitUntil: LogTime?
+    /// Another unlock with one of these keys changes nothing.
+    package fileprivate(set) var unlockKeys: [UnlockKey] = []
     fileprivate var counts: [SubjectRecord.FlowCount] = []
 
     init() {}
@@ -100,7 +102,9 @@ struct SubjectRecord: Equatable {
 
     var newestAttempt: AttemptID
     /// An unlock that is proposed twice must not erase the failures in between.
-    private(set) var lastUnlock: RequestID?
+    private var lastUnlock: RequestID?
+    /// Those of the newest unlocks, oldest first; needs level 11.
+    private var unlockKeys: [UnlockKey] = []
     /// That of the newest open.
     private var sharedLimit: GuessLimit
     /// Counted before level 3, so their flow is not known.
@@ -140,6 +144,10 @@ struct SubjectRecord: Equatable {
     }
 
     private var fraudLock: SubjectLock? { fraudLockEnds.map { SubjectLock(.fraud, endsAt: $0) } }
+
+    func hasOwnLimit(in flow: String) -> Bool {
+        flows.contains { $0.flow == flow && $0.ownLimit != nil }
+    }
 
     var isFraudLocked: Bool { fraudLockEnds != nil }
     var hasCountsOrLocks: Bool {
@@ -206,6 +214,7 @@ struct SubjectRecord: Equatable {
         view.counts = flows.filter(\.isInUse)
         view.locks = ([fraudLock, sharedLock] + flows.map(\.lock)).compactMap(\.self)
         view.newestAttempt = newestAttempt
+        view.unlockKeys = unlockKeys
         return view
     }
 
@@ -303,17 +312,24 @@ struct SubjectRecord: Equatable {
 
     /// A success says nothing about the secrets of other flows (NIST SP 800-63B-4, 3.2.2).
     mutating func countSuccess(in flow: String) {
-        if !flows.contains(where: { $0.flow == flow && $0.ownLimit != nil }) { oldFailures = 0 }
-        update(flow) { $0.reset() }
+        if !hasOwnLimit(in: flow) { oldFailures = 0 }
+        resetCounts(of: flow)
     }
+
+    mutating func resetCounts(of flow: String) { update(flow) { $0.reset() } }
 
     mutating func lockForFraud(from start: LogTime?, until end: LogTime) {
         if end >= fraudLockEnds ?? end { (fraudLockBegan, fraudLockEnds) = (start, end) }
     }
 
-    mutating func unlock(by request: RequestID) {
-        (oldFailures, fraudLockEnds, lastUnlock) = (0, nil, request)
-        for flow in flows.map(\.flow) { update(flow) { $0.reset() } }
+    func hasApplied(_ unlock: Unlock) -> Bool {
+        lastUnlock == unlock.request || unlock.key.map(unlockKeys.contains) == true
+    }
+
+    mutating func apply(_ unlock: Unlock) {
+        (oldFailures, fraudLockEnds, lastUnlock) = (0, nil, unlock.request)
+        for flow in flows.map(\.flow) { resetCounts(of: flow) }
+        if let key = unlock.key { unlockKeys = (unlockKeys + [key]).suffix(UnlockKey.remembered) }
     }
 
     // MARK: Coding
@@ -325,12 +341,18 @@ struct SubjectRecord: Equatable {
         bytes.append(varint: lastFailureAt.milliseconds)
         bytes.append(optional: lastUnlock) { $0.append($1) }
         // Without these, the record is one of level 2.
-        guard fraudLockEnds != nil || !flows.isEmpty || corrections > 0 else { return }
-        // Bits 1 and 2 are set only from level 6 on.
+        guard fraudLockEnds != nil || !flows.isEmpty || corrections > 0 || !unlockKeys.isEmpty
+        else {
+            return
+        }
+        // Bits 1 and 2 are set only from level 6 on, and bit 3 from level 11 on.
         let times = fraudLockEnds.map { [$0, fraudLockBegan].compactMap(\.self) } ?? []
-        bytes.append((1 << times.count - 1) | (corrections > 0 ? 4 : 0))
+        let laterFlags: UInt8 = (corrections > 0 ? 4 : 0) | (unlockKeys.isEmpty ? 0 : 8)
+        bytes.append((1 << times.count - 1) | laterFlags)
         for time in times { bytes.append(varint: time.milliseconds) }
         if corrections > 0 { bytes.append(varint: UInt64(corrections)) }
+        if !unlockKeys.isEmpty { bytes.append(varint: UInt64(unlockKeys.count)) }
+        for key in unlockKeys { bytes.append(fixed: key.digest) }
         for count in flows {
             bytes.append(text: count.flow)
             // Bit 1 is set only from level 4 on, and bit 2 from level 9 on.
@@ -356,10 +378,13 @@ struct SubjectRecord: Equatable {
         lastUnlock = try reader.flag("unlock") ? try reader.request() : nil
         guard reader.remaining > 0 else { return }
         let flags = try reader.byte()
-        guard flags < 8, flags & 3 != 2 else { throw .invalid(field: "fraud lock") }
+        guard flags < 16, flags & 3 != 2 else { throw .invalid(field: "fraud lock") }
         if flags & 1 != 0 { fraudLockEnds = LogTime(milliseconds: try reader.varint()) }
         if flags & 2 != 0 { fraudLockBegan = LogTime(milliseconds: try reader.varint()) }
         if flags & 4 != 0 { corrections = try reader.number("corrections") }
+        for _ in 0..<(flags & 8 == 0 ? 0 : try reader.count(ofAtLeast: 8)) {
+            unlockKeys.append(UnlockKey(digest: try reader.fixed()))
+        }
         while reader.remaining > 0 {
             var count = FlowCount(flow: try reader.text("flow"))
             let present = try reader.byte()

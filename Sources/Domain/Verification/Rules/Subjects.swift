@@ -1,14 +1,3 @@
-/// An operator ends all locks of a subject and resets its counts.
-package struct Unlock: Hashable, Sendable {
-    package var subject: String
-    package var request: RequestID
-
-    package init(subject: String, request: RequestID) {
-        self.subject = subject
-        self.request = request
-    }
-}
-
 /// What a subject's record means for a callback of an open attempt.
 struct SubjectStanding {
     static let good = SubjectStanding()
@@ -18,6 +7,8 @@ struct SubjectStanding {
     /// Another wrong code locks the subject.
     var isLastGuess = false
     var isLocked = false
+    /// If these are wrong drawn digits, they count as a wrong code.
+    var countsDraw = false
 }
 
 extension StateMachine {
@@ -72,8 +63,10 @@ extension StateMachine {
         let isNear =
             attempts[position].attemptRules.limitsFailedChecks && record.entriesLeft(in: flow) <= 2
         var standing = SubjectStanding(isNearLock: isNear)
+        standing.countsDraw =
+            attempts.read(position) { $0.mayGuessDraw(callback) } && record.hasOwnLimit(in: flow)
         if attempts[position].attemptRules.rejectsLockingGuess,
-            attempts[position].flow.definition.kind != .approve
+            attempts[position].flow.definition.kind != .approve || standing.countsDraw
         {
             record.countFailure(in: flow, at: time)
             standing.isLastGuess = record.lock(of: flow) != nil
@@ -89,8 +82,9 @@ extension StateMachine {
 
     /// Counts a wrong code, or resets the flow's count after a verification; only an operator or time ends a lock.
     mutating func countGuess(of position: Int, isWrong: Bool, at moment: Moment) {
-        // A key of an `approve` flow neither guesses a secret nor proves one.
-        guard attempts[position].flow.definition.kind != .approve else { return }
+        // A key of an `approve` flow proves no secret, so it resets only what that flow has counted itself.
+        let isApproval = attempts[position].flow.definition.kind == .approve
+        guard !isApproval || attempts[position].attemptRules.countsWrongDraws else { return }
         let (subject, flow) = (attempts[position].subject, attempts[position].flow.definition.name)
         guard attempts[position].attemptRules.tracksSubjects, let stored = subjectRecord(subject)
         else { return }
@@ -99,6 +93,8 @@ extension StateMachine {
         guard record.lock(of: flow) == nil else { return }
         if isWrong {
             record.countFailure(in: clusterRules.limitsPerFlow ? flow : nil, at: time)
+        } else if isApproval {
+            record.resetCounts(of: flow)
         } else {
             record.countSuccess(in: flow)
         }
@@ -122,12 +118,22 @@ extension StateMachine {
         putIndex(.subject(subject), time: end, record.encode)
         if !wasLocked { raise(.subjectLocked, isFraud: true, for: position, at: moment) }
     }
+}
 
-    mutating func apply(_ unlock: Unlock) {
-        guard var record = subjectRecord(unlock.subject), record.lastUnlock != unlock.request else {
-            return
+extension AttemptRecord {
+    /// Digits of another length cannot be the drawn ones, so a mailbox's tones are no guess.
+    fileprivate func mayGuessDraw(_ callback: Callback) -> Bool {
+        guard attemptRules.countsWrongDraws, let length = flow.definition.drawnDigits else {
+            return false
         }
-        record.unlock(by: unlock.request)
-        putIndex(.subject(unlock.subject), time: time, record.encode)
+        return callback.shape?.length == length
+    }
+
+    /// Whether the newest callback, which has just been accepted, counts as a wrong code of the subject.
+    func isWrongGuess(usingTry usesTry: Bool, _ standing: SubjectStanding) -> Bool {
+        let line = callbacks.count - 1
+        if callbacks[line].reason == .wrongCode { return true }
+        if flow.definition.kind == .approve { return usesTry && standing.countsDraw }
+        return usesTry || callbacks[line].check == .wrongDraw && standing.countsDraw
     }
 }

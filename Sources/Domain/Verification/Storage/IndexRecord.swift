@@ -44,7 +44,7 @@ struct IndexRecord: Sendable {
         case .call: _ = try CallAttempts(from: &reader)
         case .number: _ = try NumberRecord(from: &reader)
         case .erased: break
-        case .feedPage, .alertPage:
+        case .feedPage, .alertPage, .disputePage:
             _ = try FeedPageHead(from: &reader)
             while reader.remaining > 0 { _ = try FeedEntry(from: &reader) }
         }

@@ -18,8 +18,9 @@ struct IndexKey: Sendable {
         case number = 5
         /// What is left of an erased record; its key is its number.
         case erased = 6
+        case disputePage = 7
 
-        var isPage: Bool { self == .feedPage || self == .alertPage }
+        var isPage: Bool { self == .feedPage || self == .alertPage || self == .disputePage }
     }
 
     private enum Storage {
@@ -60,7 +61,13 @@ struct IndexKey: Sendable {
     static func page(_ number: UInt64, of stream: FeedStream) -> IndexKey {
         var bytes: [UInt8] = []
         bytes.append(varint: number)
-        return IndexKey(kind: stream == .outcomes ? .feedPage : .alertPage, bytes: bytes)
+        let kind: Kind =
+            switch stream {
+            case .outcomes: .feedPage
+            case .alerts: .alertPage
+            case .disputes: .disputePage
+            }
+        return IndexKey(kind: kind, bytes: bytes)
     }
 }
 

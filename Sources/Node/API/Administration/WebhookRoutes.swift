@@ -133,7 +133,7 @@ struct WebhookRoutes {
         at now: Instant
     ) throws(Problem) {
         guard !replica.isServing || replica.machine.has(endpoint.stream) else {
-            throw .upgradeNotFinished(.floor)
+            throw .upgradeNotFinished(replica.isBelowFloor ? .floor : .newest)
         }
         let command = WebhookCommand(action, name: endpoint.stateName)
         try exchange.submit(.webhook(command), to: &replica, at: now)

@@ -56,7 +56,7 @@ struct OperationReader {
         }
         return switch exchange.route.kind {
         case .openAttempt: try opening(attempt, request, exchange, replica, clocks)
-        case .callback: try reporting(attempt, request, exchange, clocks)
+        case .callback: try reporting(attempt, request, exchange, replica, clocks)
         case .dial: try redial(attempt, request, exchange, replica, clocks)
         case .timeline: .timeline(isLocal: try ReadConsistency(query: request.query) == .local)
         case .showAttempt: .attempt(isLocal: try ReadConsistency(query: request.query) == .local)
@@ -194,6 +194,7 @@ struct OperationReader {
         _ attempt: AttemptID,
         _ request: Request,
         _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
         _ clocks: Clocks
     ) throws(Problem)
         -> RequestHandler.Operation
@@ -204,12 +205,13 @@ struct OperationReader {
             origin: configuration.origin(at: clocks.wall)
         )
         let opener = try exchange.client?.authorize(callback.event)
-        callback.origin.client = exchange.client?.name
-        var unterminated = bodies.withoutTerminator(callback, digits: digits)
-        if exchange.client?.mayReadOutCodes != true {
-            callback.shape = nil
-            unterminated?.shape = nil
+        if callback.reason != nil {
+            // Only the attempt's own level tells whether the reason can be recorded.
+            guard let flow = replica.machine.flow(of: attempt) else { return .awaitAttempt }
+            guard flow.takesReasons else { throw .reasonNeedsUpgrade }
         }
+        callback.origin.client = exchange.client?.name
+        let unterminated = bodies.withoutTerminator(callback, digits: digits)
         let hint: IncomingCallback.PINHint = configuration.checkers.isEmpty ? .none : .hasChecker
         var incoming = IncomingCallback(
             callback,
@@ -220,6 +222,7 @@ struct OperationReader {
         incoming.requiredOpener = opener
         incoming.isEmptyEntry = isEmptyEntry
         if let unterminated { incoming.offer(unterminated: unterminated) }
+        if exchange.client?.mayReadOutCodes != true { incoming.withholdShape() }
         return .callback(incoming)
     }
 

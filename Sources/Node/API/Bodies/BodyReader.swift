@@ -257,6 +257,7 @@ package struct BodyReader {
             occurredAt: body.occurredAt,
             origin: origin
         )
+        callback.reason = body.reason
         if let digits = body.digits { set(Array(digits.utf8), in: &callback) }
         return (callback, body.digits.map(Secret.init), body.isEmptyEntry)
     }
@@ -283,6 +284,12 @@ package struct BodyReader {
     package static let provider = Callback.ownProvider
 
     private static func derivedKey(_ body: CallbackBody) -> CallbackKey {
+        let key = eventKey(body)
+        // A fraud report often follows the same call's outcome, whose key it must not share.
+        return body.reason == .fraud ? CallbackKey(logged: "\(key.text)~fraud") : key
+    }
+
+    private static func eventKey(_ body: CallbackBody) -> CallbackKey {
         guard let call = body.call else {
             return CallbackKey(
                 provider: provider,
@@ -321,6 +328,13 @@ package struct BodyReader {
             )
         }
         return UnsetValue.matches(text) ? nil : key
+    }
+
+    /// Any text can be the key of an unlock, since only its hash is kept.
+    static func unlockKey(_ headers: Headers) -> UnlockKey? {
+        guard let value = headers.firstBytes("idempotency-key") else { return nil }
+        let text = IdempotencyKey.parse(String(bounded: value)) ?? String(bounded: value)
+        return text.isEmpty || UnsetValue.matches(text) ? nil : UnlockKey(text)
     }
 
     /// Reads whom the leadership is to be handed to.

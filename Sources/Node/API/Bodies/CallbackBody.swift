@@ -10,7 +10,7 @@ package import Verification
 /// | `initiated`, `ringing`, `answered`, `agent` | `call` | |
 /// | `ended` | `call` | `status` (`completed`) |
 /// | `digits` | `digits`, and a key or `call` and `sequence` | `call`, `sequence` |
-/// | `outcome` | `outcome` | `call` |
+/// | `outcome` | `outcome` | `call`; `reason` if it is `rejected` |
 /// | `cancel`, `poll` | | `call` |
 ///
 /// All may have `sequence`, `occurred_at` and `channel` (`voice`). A member that does not go with the
@@ -23,11 +23,13 @@ struct CallbackBody {
     var digits: String?
     var status: EndStatus?
     var outcome: ClaimedOutcome?
+    var reason: RejectionReason?
     var channel: String
     let isEmptyEntry: Bool
 
     static let members = [
-        "call", "event", "sequence", "occurred_at", "digits", "status", "outcome", "channel",
+        "call", "event", "sequence", "occurred_at", "digits", "status", "outcome", "reason",
+        "channel",
     ]
     /// Without its call a report could verify another one, and empty digits are a silence.
     private static let absentIfEmpty = members.filter { $0 != "call" && $0 != "digits" }
@@ -54,6 +56,10 @@ struct CallbackBody {
         }
         status = try object.choice("status", named: \EndStatus.name)
         outcome = try object.choice("outcome", named: \ClaimedOutcome.name)
+        if outcome != .rejected, try object.string("reason") != nil {
+            throw .invalid(field: "reason", "is only allowed with the outcome rejected")
+        }
+        reason = try object.choice("reason", named: \RejectionReason.name)
         // Silence uses no try, and is told the current step.
         isEmptyEntry = event == .digits && digits?.isEmpty == true
         if isEmptyEntry { event = .poll }

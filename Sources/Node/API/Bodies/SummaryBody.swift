@@ -72,6 +72,7 @@ enum SummaryBody {
         case .cause: group.cause?.name
         case .carrier: group.carrier
         case .country: group.callingCode.map { "+\($0)" }
+        case .region: group.region
         case .hour: RFC3339.string(milliseconds: group.start)
         case .day: String(RFC3339.string(milliseconds: group.start).prefix(10))
         }

@@ -3,7 +3,7 @@ internal import Requests
 internal import Text
 internal import Verification
 
-/// The parameters of `GET /v1/feed` and `GET /v1/alerts`.
+/// The parameters of `GET /v1/feed`, `GET /v1/alerts` and `GET /v1/disputes`.
 struct FeedRequest {
     static let eventStreamType = "text/event-stream"
     private static let names = [

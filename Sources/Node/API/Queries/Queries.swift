@@ -56,13 +56,14 @@ struct Queries {
             )
         }
         let route = exchange.route
+        if let stream = route.kind.stream {
+            return readers.firstStep(try FeedRequest(request, for: stream), exchange)
+        }
         switch route.kind {
         case .evidence: return evidence(.file(route.attempt, flows: exchange.flows))
         case .checkpoint: return evidence(.checkpoint)
         case .checkpointKeys: return evidence(.keys)
         case .consistency: return evidence(try EvidenceQuery(consistency: request))
-        case .feed: return readers.firstStep(try FeedRequest(request, for: .outcomes), exchange)
-        case .alerts: return readers.firstStep(try FeedRequest(request, for: .alerts), exchange)
         case .summary:
             let summary = try SummaryBody.read(request, in: exchange.flows, at: clocks.cluster)
             return .read(.summary(summary), for: .summary)
@@ -161,10 +162,10 @@ struct Queries {
             }
             exchange.wait = .query(handler, purpose)
             return .wait
-        case (.commit(.subject(let subject, let liftsFraudLock)), .completed(.applied)):
+        case (.commit(.subject(let subject, _, let liftsFraudLock)), .completed(.applied)):
             return .read(
                 .subject(subject, at: clocks.log),
-                for: .subject(subject, liftsFraudLock: liftsFraudLock),
+                for: .subject(subject, isUnlocked: true, liftsFraudLock: liftsFraudLock),
                 isCurrent: true
             )
         case (.commit(.erasure(let phase)), .completed(.applied(let applied))):
@@ -211,14 +212,21 @@ struct Queries {
         case (.unlock(let subject), .subject(let view)):
             // A client that gave up may have unlocked at another node, and this one would then end a newer lock.
             guard !connections.hasClientLeft(exchange.context) else { throw .unlockWithoutClient }
+            var unlock = Unlock(subject: subject, request: requestID)
+            if replica.machine.takesUnlockKeys, let headers = exchange.request?.headers {
+                unlock.key = BodyReader.unlockKey(headers)
+            }
+            guard unlock.key.map(view.unlockKeys.contains) != true else {
+                return try next(after: reply, .subject(subject), exchange, replica, clocks)
+            }
             return .commit(
-                .unlock(Unlock(subject: subject, request: requestID)),
+                .unlock(unlock),
                 for: .subject(subject, liftsFraudLock: view.locks.contains { $0.cause == .fraud })
             )
-        case (.subject(let subject, let liftsFraudLock), .subject(var view)):
+        case (.subject(let subject, let isUnlocked, let liftsFraudLock), .subject(var view)):
             view.locks = view.locks.map(calendar.dated)
             view.dialLimitUntil = view.dialLimitUntil.map(calendar.date(of:))
-            if exchange.route.kind == .unlockSubject {
+            if isUnlocked {
                 audit.subjectUnlocked(
                     newestAttempt: view.newestAttempt,
                     liftsFraudLock: liftsFraudLock,

@@ -22,7 +22,7 @@ enum QueryStep {
 enum QueryPurpose {
     case attemptOfCall(mayBeStale: Bool)
     case search(AttemptSearch)
-    case subject(String, liftsFraudLock: Bool = false)
+    case subject(String, isUnlocked: Bool = false, liftsFraudLock: Bool = false)
     /// Finds out which locks an unlock is about to end.
     case unlock(String)
     case evidence

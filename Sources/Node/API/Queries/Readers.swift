@@ -71,6 +71,8 @@ struct Readers {
     @discardableResult
     mutating func remove(_ context: UInt64) -> Instant? { waiting.remove(context)?.since }
 
+    func isStreaming(_ exchange: Exchange) -> Bool { waiting[exchange.context]?.isStream == true }
+
     mutating func wake(_ context: UInt64) { waiting.wake(context) }
     mutating func wake(decided attempts: [AttemptID]) { waiting.wake(decided: attempts) }
 
@@ -89,6 +91,7 @@ struct Readers {
     mutating func wakeForNewItems(_ replica: borrowing ReplicaNode) {
         waiting.wake(atEndOf: .outcomes, in: replica.machine)
         waiting.wake(atEndOf: .alerts, in: replica.machine)
+        waiting.wake(atEndOf: .disputes, in: replica.machine)
     }
 
     /// Wakes the readers whose time is over, and returns the streams that have ended.

@@ -49,7 +49,7 @@ extension Problem {
     package init(failed reply: QueryReply, _ replica: borrowing ReplicaNode) {
         switch reply {
         case .unavailable(let reason): self.init(reason, replica)
-        case .needsUpgrade: self = .upgradeNotFinished(.floor)
+        case .needsUpgrade: self = .upgradeNotFinished(replica.isBelowFloor ? .floor : .newest)
         default: fatalError("invariant broken: a query's reply was not handled")
         }
     }

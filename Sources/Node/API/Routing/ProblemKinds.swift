@@ -465,6 +465,15 @@ extension Problem {
         )
     }
 
+    static var reasonNeedsUpgrade: Problem {
+        var problem = Problem(
+            .upgradeNotFinished,
+            "only an attempt that was opened after verdict upgrade finish can record a reason; without it, the outcome counts no guess and reports no fraud"
+        )
+        problem.field = "reason"
+        return problem
+    }
+
     package static func upgradeRefused(by blockers: [UpgradeBlocker], level: FeatureLevel)
         -> Problem
     {

@@ -15,7 +15,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case beginBackup, showBackup, endBackup, backupFile, backupLog
     case livez, readyz, routez, metrics
     case console, consoleFile
-    case dial, carriers, eraseSubject, eraseAttempt, summary, confirmClock, bootstrap
+    case dial, carriers, eraseSubject, eraseAttempt, summary, confirmClock, bootstrap, disputes
 
     private var declaration: Row {
         switch self {
@@ -43,6 +43,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .feed: Row("feed", [.get], "/v1/feed", [.read], holdLimit: true)
         case .summary: Row("summary", [.get], "/v1/summary", [.read], holdLimit: true)
         case .alerts: Row("alerts", [.get], "/v1/alerts", [.read], holdLimit: true)
+        case .disputes: Row("disputes", [.get], "/v1/disputes", [.read], holdLimit: true)
         case .findAttempts: Row("find_attempts", [.get], "/v1/attempts", [.read], holdLimit: true)
         case .showSubject:
             Row("show_subject", [.get], "/v1/subjects/{subject}", [.read], holdLimit: true)
@@ -132,7 +133,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         switch self {
         case .openAttempt, .showAttempt, .callback, .timeline, .dial: .attempts
         case .platformCallback, .inboundCallback: .platforms
-        case .feed, .alerts, .findAttempts, .showSubject, .unlockSubject, .eraseSubject,
+        case .feed, .alerts, .disputes, .findAttempts, .showSubject, .unlockSubject, .eraseSubject,
             .eraseAttempt, .evidence, .checkpoint, .checkpointKeys, .consistency, .summary,
             .confirmClock:
             .queries
@@ -146,10 +147,20 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
             .server
         }
     }
+    /// The stream that it reads, if any.
+    var stream: FeedStream? {
+        switch self {
+        case .feed: .outcomes
+        case .alerts: .alerts
+        case .disputes: .disputes
+        default: nil
+        }
+    }
     /// Whether its work grows with the size of its response, so that live calls go first.
     var isBulkRead: Bool {
         switch self {
-        case .findAttempts, .feed, .alerts, .timeline, .evidence, .consistency, .summary: true
+        case .findAttempts, .feed, .alerts, .disputes, .timeline, .evidence, .consistency, .summary:
+            true
         default: false
         }
     }

@@ -141,12 +141,6 @@ extension FlowSettings {
         flow.checkMailboxes(fields)
         flow.checkInterruptions(fields)
         flow.protections = FlowProtections(reading: fields, guessLimits: guessLimits)
-        if flow.protections.limits.fraudLockSeconds > 0, flow.definition.fraudKey == nil {
-            fields.document.warn(
-                fields.path.appending("fraud_lock_seconds"),
-                "has no effect, since the flow has no fraud_key"
-            )
-        }
 
         let targets = fields.object("targets")
         for stateName in targets.names {

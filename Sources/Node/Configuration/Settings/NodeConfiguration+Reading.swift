@@ -332,6 +332,7 @@ extension NodeConfiguration.Log {
             ["debug": .debug, "info": .info, "warning": .warning, "error": .error],
             default: level
         )
+        hasRequests = fields.flag("requests", default: hasRequests)
         fields.close()
     }
 }

@@ -103,6 +103,8 @@ package struct NodeConfiguration: Sendable {
         }
         package var format: Format = .logfmt
         package var level: Level = .info
+        /// Whether each request gets a line.
+        package var hasRequests = false
         package init() {}
     }
 

@@ -70,13 +70,13 @@ package struct WebhookSettings: Equatable, Sendable {
         }
         stream = fields.choice(
             "stream",
-            ["outcomes": .outcomes, "alerts": .alerts],
+            ["outcomes": .outcomes, "alerts": .alerts, "disputes": .disputes],
             default: FeedStream.outcomes
         )
-        if stream == .alerts, fields.has("states") {
+        if stream != .outcomes, fields.has("states") {
             fields.report(
                 "states",
-                "selects outcomes, so it cannot be combined with the stream alerts"
+                "selects outcomes, so it cannot be combined with the stream \(stream.rawValue)"
             )
         }
         flows = fields.flowFilter()

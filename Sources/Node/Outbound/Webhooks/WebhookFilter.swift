@@ -8,6 +8,6 @@ struct WebhookFilter: Equatable {
     func allows(_ item: FeedItemHeader) -> Bool { flows.allows(item.flow) && allowsState(of: item) }
 
     func allowsState(of item: FeedItemHeader) -> Bool {
-        item.isAlert || states.contains(item.state)
+        !item.isOutcome || states.contains(item.state)
     }
 }

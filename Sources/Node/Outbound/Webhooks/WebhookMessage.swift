@@ -16,7 +16,7 @@ enum WebhookMessage {
     ) -> OutboundRequest {
         var json = JSONText()
         json.beginObject()
-        json.member("type", item.alert.map { "alert.\($0.name)" } ?? "attempt.\(item.state.name)")
+        json.member("type", eventType(of: item))
         json.member("timestamp", milliseconds: item.date.milliseconds)
         json.member("origin", feedOrigin)
         json.key("data")
@@ -24,6 +24,11 @@ enum WebhookMessage {
         json.endObject()
         let id = "msg_" + Hex.string(Array(item.leafHash.prefix(16)))
         return signed(json.bytes, id: id, to: endpoint.target, credentials: credentials, at: wall)
+    }
+
+    private static func eventType(of item: FeedItem) -> String {
+        if let alert = item.alert { return "alert.\(alert.name)" }
+        return item.isOutcome ? "attempt.\(item.state.name)" : "dispute.raised"
     }
 
     /// A request as Standard Webhooks describes it.

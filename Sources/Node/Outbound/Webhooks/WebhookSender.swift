@@ -108,8 +108,3 @@ package final class WebhookSender {
         return hasWork
     }
 }
-
-extension StateMachine {
-    /// The items of both streams.
-    package var itemCount: UInt64 { feed.count + alerts.count }
-}

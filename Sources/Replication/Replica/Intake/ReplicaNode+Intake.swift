@@ -321,6 +321,6 @@ extension Callback {
     func hasMeaning(of other: Callback) -> Bool {
         call == other.call && channel == other.channel && digits == other.digits
             && event == other.event && outcome == other.outcome && provider == other.provider
-            && sequence == other.sequence && status == other.status
+            && sequence == other.sequence && status == other.status && reason == other.reason
     }
 }

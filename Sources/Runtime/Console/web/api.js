@@ -73,6 +73,7 @@
 /** @typedef {{sequence: number, attempt: string, flow: string, reason?: string}} FeedItem */
 /** @typedef {FeedItem & Grounds & {state: string, index: number, decided_at: string}} Outcome */
 /** @typedef {FeedItem & {type: string, at: string}} Alert */
+/** @typedef {FeedItem & {state: string, claimed: string, at: string}} DisputeItem */
 /** @typedef {{reason: "fraud" | "failures", flow?: string, until?: string}} Lock */
 
 /**
@@ -131,7 +132,7 @@
  * @typedef {object} Webhook
  * @property {string} name
  * @property {string} destination
- * @property {"outcomes" | "alerts"} stream
+ * @property {"outcomes" | "alerts" | "disputes"} stream
  * @property {string[]} [states] of the outcomes that it is sent
  * @property {string[]} [flows] present if it is limited to them
  * @property {boolean} registered
@@ -203,11 +204,11 @@ export function statusOf(error) {
 
 /**
  * @param {string} path below `/v1/`
- * @param {{signal?: AbortSignal, token?: string, body?: object, seconds?: number, isText?: boolean}} options
- *   a body makes it a POST; with `isText` the response is not parsed
+ * @param {{signal?: AbortSignal, token?: string, body?: object, key?: string, seconds?: number, isText?: boolean}}
+ *   options a body makes it a POST; `key` is its idempotency key; with `isText` the response is not parsed
  * @returns {Promise<any>}
  */
-export async function request(path, { signal, token, body, seconds = 15, isText = false }) {
+export async function request(path, { signal, token, body, key, seconds = 15, isText = false }) {
   const bearer = token || session.token();
   if (!/^[!-~]+$/.test(bearer)) throw new Problem(401, "A token has only visible ASCII characters, and no spaces.");
   const limit = new AbortController();
@@ -219,7 +220,11 @@ export async function request(path, { signal, token, body, seconds = 15, isText 
     // Relative, so that a proxy's path prefix is kept.
     response = await fetch(`../v1/${path}`, {
       method: body ? "POST" : "GET",
-      headers: { Authorization: `Bearer ${bearer}`, ...(body && { "Content-Type": "application/json" }) },
+      headers: {
+        Authorization: `Bearer ${bearer}`,
+        ...(body && { "Content-Type": "application/json" }),
+        ...(key && { "Idempotency-Key": key }),
+      },
       body: body && JSON.stringify(body),
       signal: limit.signal,
     });

@@ -45,14 +45,14 @@ function selection(linked) {
  * @param {HTMLElement} view
  * @param {AbortSignal} signal
  * @param {import("./streams.js").Stream<Item>} stream
- * @param {string} query the values of the controls; a summary's link adds `carrier`, `country` and `until`
+ * @param {string} query the values of the controls; a summary's link adds `region`, `carrier`, `country` and `until`
  */
 export function showFeed(view, signal, stream, query = "") {
   const plural = `${stream.noun}s`;
   const asked = new URLSearchParams(query);
   /** @type {Record<string, string>} */
   const linked = {};
-  for (const name of ["carrier", "country", "until"]) if (asked.has(name)) linked[name] = asked.get(name) || "";
+  for (const name of ["region", "carrier", "country", "until"]) if (asked.has(name)) linked[name] = asked.get(name) || "";
   const filters = stream.filters.map((filter) => {
     const change = () => (filter.isLocal ? refresh() : restart(feed.since));
     const select = html("select", { change }, html("option", { value: "" }, "all"));

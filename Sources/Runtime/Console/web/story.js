@@ -153,6 +153,7 @@ export function title(entry) {
   if (entry.reason === "not_placed") return "Call not placed";
   if (entry.reason === "no_callback") return "Call never reported";
   if (entry.code === "locked" && entry.event === "answered") return "Answered while locked";
+  if (entry.code === "wrong" && entry.event === "outcome") return "Reported a wrong code";
   if (entry.code) return (codesByKind[wording(entry)] || {})[entry.code] || codes[entry.code] || entry.code;
   if (entry.event === "agent" && entry.provider !== "verdict") return "No key pressed";
   if (entry.event === "digits" && entry.takesOneKey) return "Key pressed";
@@ -324,6 +325,9 @@ function cause({ state, outcome, erased }, entries) {
       (entry) => entry.call === call && ["machine", "fax"].includes(entry.answered_by || ""),
     );
     return `: ${isMachine ? "a machine answered" : unanswered[status] || "nobody answered the call"}`;
+  }
+  if (deciding.event === "outcome" && deciding.code) {
+    return `: ${reporter(deciding)} reported ${deciding.code === "fraud" ? "fraud" : "a wrong code"}`;
   }
   if (deciding.code === "fraud") return ": the person pressed the key that reports fraud";
   if (deciding.code === "locked") return ": the subject was locked";

@@ -1,4 +1,4 @@
-// The API's two streams, and how their items are shown.
+// The API's streams, and how their items are shown.
 import { causeInWords } from "./causes.js";
 import { chart } from "./chart.js";
 import { html } from "./dom.js";
@@ -87,4 +87,16 @@ export const alerts = {
   ],
   time: (item) => item.at,
   badges: alertBadges,
+};
+
+/** @type {Stream<import("./api.js").DisputeItem>} */
+export const disputes = {
+  path: "disputes",
+  noun: "dispute",
+  hint: "Late callbacks that contradict an outcome appear here.",
+  kindHeading: "Claim",
+  timeHeading: "Raised",
+  filters: [flow],
+  time: (item) => item.at,
+  badges: (item) => html("span", { class: "badge warn" }, `${item.state}, but claimed ${item.claimed}`),
 };

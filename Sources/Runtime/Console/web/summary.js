@@ -6,7 +6,7 @@ import { html, show, svg } from "./dom.js";
 import { count, percent } from "./format.js";
 import { empty, failure } from "./widgets.js";
 
-/** @typedef {"flow" | "carrier" | "country"} Split */
+/** @typedef {"flow" | "region" | "carrier" | "country"} Split */
 /** @typedef {Partial<Record<Split | "cause" | "hour" | "day", string>> & {count: number, verified: number}} Group */
 /** @typedef {{since: string, until?: string}} Period */
 
@@ -20,7 +20,7 @@ const periods = {
   yesterday: "yesterday (UTC)",
   other: "other days (UTC)",
 };
-const splits = { flow: "flow", carrier: "carrier", country: "country" };
+const splits = { flow: "flow", region: "region", carrier: "carrier", country: "country" };
 
 /**
  * @param {Group[]} groups
@@ -43,7 +43,7 @@ function share(groups) {
 /**
  * @param {Group[]} groups
  * @param {Split} split
- * @returns {Group[][]} those of each flow, carrier or country, the busiest first
+ * @returns {Group[][]} those of each flow, region, carrier or country, the busiest first
  */
 export function splitBy(groups, split) {
   return [...new Set(groups.map((group) => group[split]))]
@@ -65,7 +65,7 @@ export function failures(groups) {
 /**
  * @param {string | undefined} cause older outcomes have none
  * @param {Split} split
- * @param {string} name of the flow, carrier or country; empty for the outcomes that have none
+ * @param {string} name of the flow, region, carrier or country; empty for the outcomes that have none
  * @param {Period} period
  * @returns {HTMLElement} a link to those outcomes
  */

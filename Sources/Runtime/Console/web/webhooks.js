@@ -2,7 +2,7 @@
 import { read } from "./api.js";
 import { html, show } from "./dom.js";
 import { capitalized, count, dayAndClock } from "./format.js";
-import { alerts, outcomes } from "./streams.js";
+import { alerts, disputes, outcomes } from "./streams.js";
 import { attemptLink, empty, facts, keepUpdated, notice, operation, table } from "./widgets.js";
 
 /** @typedef {import("./api.js").FeedItem} FeedItem */
@@ -10,7 +10,7 @@ import { attemptLink, empty, facts, keepUpdated, notice, operation, table } from
 
 const shownLetters = 10;
 /** @type {Record<Webhook["stream"], import("./streams.js").Stream<any>>} */
-const streams = { outcomes, alerts };
+const streams = { outcomes, alerts, disputes };
 
 /**
  * @param {Webhook} webhook
@@ -76,7 +76,7 @@ function card(webhook, items) {
  */
 export function showWebhooks(view, signal) {
   /** @type {Record<Webhook["stream"], Map<number, FeedItem | undefined>>} each stream has its own sequence */
-  const items = { outcomes: new Map(), alerts: new Map() };
+  const items = { outcomes: new Map(), alerts: new Map(), disputes: new Map() };
   /**
    * @param {Webhook["stream"]} stream
    * @param {number} sequence

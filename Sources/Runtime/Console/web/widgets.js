@@ -238,12 +238,14 @@ export function operation({ label, question, effect, path, body = {}, scope, isR
     );
     const status = html("div");
     const confirm = html("button", { class: "primary" }, label);
+    // One key for each dialog: if the first click is delayed and a second one works, the first changes nothing.
+    const key = `console-${crypto.getRandomValues(new Uint32Array(3)).join("-")}`;
     /** @param {Event} event */
     async function submit(event) {
       event.preventDefault();
       confirm.disabled = true;
       try {
-        const warning = warn(await request(path, { token: token.value.trim(), body }));
+        const warning = warn(await request(path, { token: token.value.trim(), body, key }));
         if (done) dialog.addEventListener("close", done);
         if (!warning) return dialog.close();
         show(status, notice("warn", warning));

@@ -110,6 +110,7 @@ extension DomainModel.Attempt {
             decision.state = known?.state ?? state
             return decision
         }
+        if callback.reason == .fraud { isReportedByClient = true }
         let isIgnored = isIgnored(callback)
         let saysIgnored = saysIgnored(callback)
         if state != .open {
@@ -137,14 +138,12 @@ extension DomainModel.Attempt {
         let claim: AttemptState? = isBarred ? .rejected : claim(of: callback)
         wasLocked = isBarred
         if claim == .verified { passedCall = callToPass(callback) }
-        isFraud = isReport
+        isFraud = isReport || callback.reason == .fraud
         if isReport { reporters.append(callback.call) }
         let before = (incomplete: incomplete, failedChecks: failedChecks, keyPresses: keyPresses)
-        let triesBefore = tries
+        let earlier = self
         var (disposition, next) = move(callback, claim, index, time)
-        if state == .open, tries > triesBefore, flow.kind != .approve,
-            var subject
-        {
+        if state == .open, hasGuessed(callback, since: earlier, subject), var subject {
             subject.counts[flow.name, default: .init()].failures += 1
             if subject.lock(of: flow.name) != nil {
                 decide(.rejected, index, time)
@@ -167,7 +166,10 @@ extension DomainModel.Attempt {
         }
         var answer =
             next.map { self.answer($0, index) }
-            ?? terminalAnswer(to: callback.call)
+            ?? terminalAnswer(
+                to: callback.call,
+                hasReported: callback.reason == .fraud ? true : nil
+            )
         if state != .open, callback.event == .digits, callback.call == nil {
             answer.isCallVerified = state == .verified
         }
@@ -407,7 +409,7 @@ extension DomainModel {
         if a.channel != b.channel { names.append("channel") }
         if a.digits != b.digits { names.append("digits") }
         if a.event != b.event { names.append("event") }
-        if a.outcome != b.outcome { names.append("outcome") }
+        if a.outcome != b.outcome || a.reason != b.reason { names.append("outcome") }
         if a.provider != b.provider { names.append("provider") }
         if a.sequence != b.sequence { names.append("sequence") }
         if a.status != b.status { names.append("status") }

@@ -23,7 +23,7 @@ extension DomainModel.Attempt {
             && (state == .verified || !isFallback)
         if call != nil { answer.isCallVerified = state == .verified }
         if answer.acknowledgesFraud, state == .verified {
-            (answer.isCallVerified, answer.prompt) = (false, .lateFraud)
+            (answer.isCallVerified, answer.prompt) = (call == nil ? nil : false, .lateFraud)
         } else if !isCompact && isOtherCall(call)
             || state == .verified && call != nil && call != passedCall
         {
@@ -36,7 +36,7 @@ extension DomainModel.Attempt {
         } else if let target = open.targets.first(where: { $0.state == state }) {
             answer.next = .redirect(url: target.url)
             answer.proof = proof(for: call ?? passedCall, isCompact: isCompact)
-        } else if isFraud {
+        } else if isFraud, flow.fraudKey != nil {
             answer.prompt = .fraud
         }
         if answer.acknowledgesFraud, state != .verified { answer.prompt = .fraud }
@@ -66,7 +66,7 @@ extension DomainModel.Attempt {
         var answer = terminalAnswer(
             to: callback.call,
             isFallback: callback.isFallback,
-            hasReported: isFraudKey(callback) ? true : nil,
+            hasReported: isFraudKey(callback) || callback.reason == .fraud ? true : nil,
             isCompact: isCompact
         )
         answer.isIgnored =

@@ -29,6 +29,19 @@ extension DomainModel.Attempt {
         return nil
     }
 
+    /// Whether the callback that has made this attempt of `before` counts as a wrong code of the subject.
+    func hasGuessed(_ callback: Callback, since before: Self, _ subject: DomainModel.Subject?)
+        -> Bool
+    {
+        if callback.reason == .wrongCode { return before.state != state }
+        let missedDraw =
+            flow.kind == .approve ? tries > before.tries : wrongDraws > before.wrongDraws
+        guard missedDraw else { return tries > before.tries }
+        return open.level > .floor && flow.drawnDigits != nil
+            && callback.shape?.length == flow.drawnDigits
+            && subject?.counts[flow.name]?.ownLimit != nil
+    }
+
     /// Every gather asks for the drawn digits, unless it reads the code out or follows a typed one.
     func askForDraw(after callback: Callback, in answer: inout Answer) {
         guard let length = flow.drawnDigits, case .gather(_, _, let step) = answer.next,

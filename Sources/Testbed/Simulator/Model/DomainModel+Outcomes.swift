@@ -47,6 +47,7 @@ extension DomainModel {
         var fraudEnds: UInt64 = 0
         var fraudBegan: UInt64?
         var lastUnlock: RequestID?
+        var unlockKeys: [UnlockKey] = []
         /// It is kept as long as the details of an attempt that was decided then.
         var time: UInt64 = 0
         var newest: AttemptID?
@@ -203,13 +204,20 @@ extension DomainModel {
     }
 
     /// Notes what a callback has made of an attempt.
-    mutating func noteChange(from before: Attempt, _ index: UInt64, _ time: UInt64) {
+    mutating func noteChange(
+        from before: Attempt,
+        hasGuessed: Bool = false,
+        _ index: UInt64,
+        _ time: UInt64
+    ) {
         guard let after = attempts[before.open.attempt] else { return }
         if before.state != after.state { noteDecision(of: after.open.attempt) }
-        if after.tries > before.tries || before.state == .open && after.state == .verified {
-            countGuess(in: after, isWrong: after.tries > before.tries, index, time)
+        if hasGuessed || before.state == .open && after.state == .verified {
+            countGuess(in: after, isWrong: hasGuessed, index, time)
         }
-        guard before.reporters.isEmpty, !after.reporters.isEmpty else { return }
+        guard before.reporters.isEmpty, !before.isReportedByClient,
+            !after.reporters.isEmpty || after.isReportedByClient
+        else { return }
         raise(.fraudReported, after, index, time)
         guard case let seconds = after.open.flowLimits.fraudLockSeconds, seconds > 0 else { return }
         var subject = current(after.open.subject)?.settled(at: time) ?? Subject(limit: .unlimited)
@@ -227,7 +235,7 @@ extension DomainModel {
         _ index: UInt64,
         _ time: UInt64
     ) {
-        guard attempt.flow.kind != .approve,
+        guard attempt.flow.kind != .approve || attempt.open.level > .floor,
             let stored = current(attempt.open.subject)
         else { return }
         var subject = stored.settled(at: time)
@@ -247,6 +255,10 @@ extension DomainModel {
     mutating func apply(_ unlock: Unlock, _ index: UInt64, _ time: UInt64) {
         guard var subject = current(unlock.subject), subject.lastUnlock != unlock.request else {
             return
+        }
+        if let key = unlock.key {
+            guard !subject.unlockKeys.suffix(8).contains(key) else { return }
+            subject.unlockKeys.append(key)
         }
         for flow in subject.counts.keys { subject.counts[flow]?.reset() }
         (subject.fraudEnds, subject.lastUnlock) = (0, unlock.request)

@@ -69,6 +69,8 @@ struct DomainModel {
         var failedChecks = 0
         /// The calls that have reported fraud, in time or not.
         var reporters: [String?] = []
+        /// A client has reported fraud, which changes no call's answers.
+        var isReportedByClient = false
         /// Empty unless Verdict places its calls.
         var dials: [PlacedDial] = []
         var servedCall: String?
@@ -297,7 +299,8 @@ struct DomainModel {
         guard let decision = attempts[id]?.receive(callback, of: subject, index, time) else {
             return .refused(.unknownAttempt)
         }
-        noteChange(from: attempt, index, time)
+        let hasGuessed = attempts[id]?.hasGuessed(callback, since: attempt, subject) == true
+        noteChange(from: attempt, hasGuessed: hasGuessed, index, time)
         if callback.entry == .wrong, decision.disposition == .late {
             countGuess(in: attempt, isWrong: true, index, time)
         }

@@ -162,7 +162,8 @@ enum WorkloadPlan {
         _ options: RunOptions,
         nodes: Int,
         until end: UInt64,
-        hasTime: Bool
+        hasTime: Bool,
+        hasReasons: Bool
     ) -> [AttemptPlan] {
         var random = SeededRandom(seed: options.seed, stream: "workload")
         let perMinute = random.pick([4, 12, 25])
@@ -186,6 +187,7 @@ enum WorkloadPlan {
                 end: end,
                 random: random
             )
+            story.hasReasons = hasReasons
             attempts.append(story.tell())
         }
         return attempts
@@ -198,7 +200,8 @@ enum WorkloadPlan {
         from start: UInt64,
         until end: UInt64,
         first: Int,
-        hasTime: Bool
+        hasTime: Bool,
+        hasReasons: Bool
     ) -> [AttemptPlan] {
         let length = end - start
         let count = Int(length / (12 * WorldPlan.second))
@@ -214,6 +217,7 @@ enum WorkloadPlan {
                 end: length,
                 random: random
             )
+            story.hasReasons = hasReasons
             attempts.append(story.tell())
         }
         return attempts
@@ -227,6 +231,8 @@ private struct Story {
     let opensAt: UInt64
     let end: UInt64
     var random: SeededRandom
+    /// Only where all attempts have the newest level, since the API refuses a reason for the others.
+    var hasReasons = false
     private var posts: [PlannedPost] = []
     private var callbacks: [(at: UInt64, callback: Callback)] = []
     private let id: AttemptID
@@ -486,7 +492,11 @@ private struct Story {
         let at = opensAt + random.between(500, 30_000) * Story.ms
         let claim: ClaimedOutcome = random.chance(percent: 60) ? .verified : .rejected
         let said = random.chance(percent: 95) ? claim : nil
-        add(.outcome, at: at, key: key, call: call, outcome: said, channel: channel)
+        let reasons: [RejectionReason?] = [nil, .wrongCode, .wrongCode, .fraud]
+        let reason = hasReasons && said == .rejected ? reasons[Int(at / Story.ms % 4)] : nil
+        add(.outcome, at: at, key: key, call: call, outcome: said, channel: channel) {
+            $0.reason = reason
+        }
         // The channel contradicts itself.
         if random.chance(percent: 10) {
             let other: ClaimedOutcome = claim == .verified ? .rejected : .verified
@@ -537,6 +547,8 @@ private struct Story {
             other.channel = "sms"
         case .digits: other.digits = random.chance(percent: 50) ? right : secret(99)
         case .ended: other.status = callback.status == .busy ? .completed : .busy
+        case .outcome where callback.reason != nil:
+            other.reason = callback.reason == .fraud ? nil : .fraud
         case .outcome: other.outcome = callback.outcome == .verified ? .rejected : .verified
         default: other.channel = "sms"
         }

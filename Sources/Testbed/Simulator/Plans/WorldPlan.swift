@@ -201,7 +201,14 @@ package struct WorldPlan: Sendable {
         if hasOperators, !faults.contains(where: \.countsFromLeader) {
             members = MembershipPlan(seed: seed, nodes: nodes)
         }
-        attempts = WorkloadPlan.draw(options, nodes: nodes, until: chaosEnds, hasTime: forgets)
+        let hasReasons = upgrade.first == .current
+        attempts = WorkloadPlan.draw(
+            options,
+            nodes: nodes,
+            until: chaosEnds,
+            hasTime: forgets,
+            hasReasons: hasReasons
+        )
         drawStateSettings(options.seed)
         lasting = LastingFaultPlan(story, seed: seed, nodes: nodes)
         if lasting != nil { useProductionSettings() }
@@ -226,7 +233,8 @@ package struct WorldPlan: Sendable {
             from: chaosEnds,
             until: endsAt,
             first: restAttempts,
-            hasTime: forgets
+            hasTime: forgets,
+            hasReasons: hasReasons
         )
         let outcomes = OutcomePlan(seed: seed, nodes: nodes)
         outcomes.shareSubjects(of: &attempts)

@@ -241,7 +241,11 @@ extension World {
 
     func unlock(_ attempt: Int) {
         let request = RequestID(node: 0, incarnation: 0, sequence: 0)
-        let unlock = Unlock(subject: plan.attempts[attempt].subject, request: request)
+        var unlock = Unlock(subject: plan.attempts[attempt].subject, request: request)
+        // Unlocks within a few seconds share a key, as the tries of one operator do.
+        if checker.model.level > .floor {
+            unlock.key = UnlockKey("\(now / (4 * WorldPlan.second))")
+        }
         operate(.unlock(unlock), at: clients.random.pick(members))
     }
 }

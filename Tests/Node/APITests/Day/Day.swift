@@ -64,6 +64,7 @@ final class Day {
         cutOffNodes.judge(outcomes)
         webhooks.judge(outcomes)
         try webhooks.judgeDeadLetters(outcomes)
+        try DisputeOracle(day: self).judge(attempts: outcomes.keys)
         if idles { try agenda.run(for: FindingOracle.memorySeconds + DayFlow.expirySeconds) }
         // Consecutive seeds play every incident in every setting.
         let (turn, incident) = seed.quotientAndRemainder(

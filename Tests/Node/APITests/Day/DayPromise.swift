@@ -18,6 +18,7 @@ enum DayPromise: String {
     case pageLetsIn = "a page lets in whoever types the right code"
     case noMoveToDeadNode = "no call is sent to a node that is known to be dead"
     case feedIsWhole = "a feed consumer gets each outcome once, in order"
+    case disputesAreStreamed = "every node's disputes are those of the attempts"
     case cutOffNodeIsWhole = "a cut-off node never answers in part"
     case cutOffNodeIsPrompt = "a node that knows that it is cut off keeps nobody waiting"
     case requestOutlastsElection = "a request waits through an election and a restart"
