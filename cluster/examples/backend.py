@@ -292,7 +292,7 @@ def check_proof(flow: str) -> Any:
     return row
 
 
-# Outcomes and alerts, each exactly once
+# Outcomes, alerts and disputes, each exactly once
 
 
 def add_details(reader: Verdict, item: dict[str, Any]) -> None:
@@ -334,12 +334,20 @@ def record_alert(db: sqlite3.Connection, item: dict[str, Any]) -> bool:
     return db.execute("INSERT OR IGNORE INTO reviews VALUES (:attempt, :type)", item).rowcount == 1
 
 
+def record_dispute(db: sqlite3.Connection, item: dict[str, Any]) -> None:
+    """A late callback has claimed another outcome. The first one stands, and a person should look at it."""
+    record_alert(db, {"attempt": item["attempt"], "type": f"claimed_{item['claimed']}"})
+
+
 def next_page(reader: Verdict, stream: str, cursor: sqlite3.Row | None) -> Any:
     """A restored cluster reuses sequence numbers under a new origin, so its stream is read from the start."""
     after = f"&origin={cursor['origin']}&after={cursor['sequence']}" if cursor else ""
     try:
         return reader.send("GET", f"/v1/{stream}?wait=5{after}", within=30, per_try=8)
     except Refused as refusal:
+        if refusal.name == "upgrade-not-finished":  # The stream begins with `verdict upgrade finish`.
+            time.sleep(5)
+            return {"items": []}
         if refusal.field != "origin":
             raise
     page = next_page(reader, stream, None)
@@ -384,3 +392,4 @@ with transaction() as setup:
 check_id_key()
 threading.Thread(target=consume, args=("feed", record_outcome), daemon=True).start()
 threading.Thread(target=consume, args=("alerts", record_alert), daemon=True).start()
+threading.Thread(target=consume, args=("disputes", record_dispute), daemon=True).start()

@@ -6,9 +6,11 @@ For a private CA, set SSL_CERT_FILE to its ca.pem.
 import hmac
 import json
 import time
+import uuid
 from http.client import HTTPException
 from typing import Any
 from urllib.error import HTTPError
+from urllib.parse import quote
 from urllib.request import Request, urlopen
 
 
@@ -92,6 +94,10 @@ class Verdict:
             if refusal.name != "opened-differently":
                 raise
         return self.send("POST", f"{path}/callbacks", {"event": "cancel"})
+
+    def unlock(self, subject: str) -> Any:
+        """Ends a subject's locks. All tries share one key, so one that arrives late cannot end a newer lock."""
+        return self.send("POST", f"/v1/subjects/{quote(subject, safe='')}/unlock", {}, key=str(uuid.uuid4()))
 
     def after(self, node: str) -> str:
         return self.nodes[(self.nodes.index(node) + 1) % len(self.nodes)]

@@ -205,7 +205,7 @@ def check_subjects(cluster: Cluster, client: Client) -> None:
 def check_outsiders(cluster: Cluster, tls: ssl.SSLContext) -> None:
     """No token reads from the internet, and a hosted service can only open and report."""
     reads = ["attempts/va_first", "attempts/va_first/timeline", "attempts/va_first/evidence", f"subjects/{SUBJECT}"]
-    reads += [f"attempts?subject={SUBJECT}", "feed", "alerts", "callbacks/../feed"]
+    reads += [f"attempts?subject={SUBJECT}", "feed", "alerts", "disputes", "callbacks/../feed"]
     writes = {
         ("PUT", "/v1/attempts/va_hosted"): '{"flow": "login"}',
         ("POST", "/v1/attempts/va_hosted/callbacks"): '{"event": "ringing", "call": "h"}',
@@ -296,7 +296,8 @@ def check_support(cluster: Cluster, tls: ssl.SSLContext) -> None:
     staff.call("operate", "POST", f"/v1/{subject}/unlock", "{}")
     for path in (subject, f"attempts?subject={SUBJECT}", "attempts/va_first", "attempts/va_first/timeline"):
         staff.call("read", "GET", f"/v1/{path}")
-    for path in ("attempts/va_first/evidence", "feed", "alerts", "summary", "cluster", "carriers", "webhooks"):
+    streams = ("feed", "alerts", "disputes")
+    for path in ("attempts/va_first/evidence", *streams, "summary", "cluster", "carriers", "webhooks"):
         assert staff.send("GET", f"/v1/{path}", {})[0] == 401, path
     # The console's search sends this.
     assert staff.send("GET", f"/v1/attempts/{SUBJECT}", {})[0] == 401
@@ -395,7 +396,7 @@ def check_waiting(cluster: Cluster, tls: ssl.SSLContext) -> None:
     client.call("ingest", "PUT", "/v1/attempts/va_fraud", json.dumps(payment))
     client.call("ingest", "POST", "/v1/attempts/va_fraud/callbacks", '{"event": "answered", "call": "d"}')
     headers = {"Authorization": f"Bearer {client.tokens['read']}"}
-    for path in ("/v1/attempts?state=open", "/v1/subjects/s", "/v1/alerts"):
+    for path in ("/v1/attempts?state=open", "/v1/subjects/s", "/v1/alerts", "/v1/disputes"):
         client.send("GET", path, headers)
     assert None not in client.responses, "an application's path reached no node"
     stream = Client(cluster, tls).connection

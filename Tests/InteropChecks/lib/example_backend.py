@@ -286,6 +286,10 @@ def effects(trial: Trial) -> None:
     wait_until("the alerts are consumed", lambda: len(trial.rows("SELECT * FROM reviews")) >= 2)
     fraud = trial.attempt_of("p4")
     assert sorted(trial.rows("SELECT * FROM reviews")) == [(fraud, "fraud_reported"), (fraud, "subject_locked")]
+    paid, late = trial.attempt_of("p1"), json.dumps({"event": "outcome", "outcome": "rejected"})
+    headers = {"Authorization": f"Bearer {json.loads(Path(trial.file).read_text())['tokens']['ingest']}"}
+    assert send(trial.base + 3, "POST", f"/v1/attempts/{paid}/callbacks", late, headers)[0] == 200
+    wait_until("the dispute is consumed", lambda: (paid, "claimed_rejected") in trial.rows("SELECT * FROM reviews"))
     assert trial.rows("SELECT attempt FROM ledger") == [(trial.attempt_of("p1"),), (trial.attempt_of("p2"),)]
 
 

@@ -17,7 +17,7 @@ from cluster import wait_until
 
 VARIABLES = {"amount": "120 euros", "payee": "Acme"}
 BAD_PAGE = b"<p>Ung\xfcltig</p>"
-streams: dict[str, list[dict[str, Any]]] = {"/v1/feed": [], "/v1/alerts": []}
+streams: dict[str, list[dict[str, Any]]] = {"/v1/feed": [], "/v1/alerts": [], "/v1/disputes": []}
 documents: dict[str, object] = {}
 # The statuses and bodies with which the next requests to a path are answered.
 faults: dict[str, list[tuple[int, bytes]]] = {}
