@@ -52,7 +52,9 @@ export function showFeed(view, signal, stream, query = "") {
   const asked = new URLSearchParams(query);
   /** @type {Record<string, string>} */
   const linked = {};
-  for (const name of ["region", "carrier", "country", "until"]) if (asked.has(name)) linked[name] = asked.get(name) || "";
+  for (const name of ["region", "carrier", "country", "until"]) {
+    if (asked.has(name)) linked[name] = asked.get(name) || "";
+  }
   const filters = stream.filters.map((filter) => {
     const change = () => (filter.isLocal ? refresh() : restart(feed.since));
     const select = html("select", { change }, html("option", { value: "" }, "all"));
