@@ -2391,7 +2391,9 @@ components:
         sequence: { $ref: "#/components/schemas/Sequence" }
         occurred_at: { $ref: "#/components/schemas/OccurredAt" }
         channel: { $ref: "#/components/schemas/Channel" }
-      patternProperties: { "^(digits|status|outcome|reason)$": { $ref: "#/components/schemas/Absent" } }
+      patternProperties:
+        "^(digits|status|outcome)$": { $ref: "#/components/schemas/Absent" }
+        "^reason$": { $ref: "#/components/schemas/Absent" }
     EndedCallback:
       type: object
       description: The call has ended.
@@ -2406,7 +2408,9 @@ components:
         sequence: { $ref: "#/components/schemas/Sequence" }
         occurred_at: { $ref: "#/components/schemas/OccurredAt" }
         channel: { $ref: "#/components/schemas/Channel" }
-      patternProperties: { "^(digits|outcome|reason)$": { $ref: "#/components/schemas/Absent" } }
+      patternProperties:
+        "^(digits|outcome)$": { $ref: "#/components/schemas/Absent" }
+        "^reason$": { $ref: "#/components/schemas/Absent" }
     DigitsCallback:
       type: object
       description: >-
@@ -2421,7 +2425,9 @@ components:
         sequence: { $ref: "#/components/schemas/Sequence" }
         occurred_at: { $ref: "#/components/schemas/OccurredAt" }
         channel: { $ref: "#/components/schemas/Channel" }
-      patternProperties: { "^(status|outcome|reason)$": { $ref: "#/components/schemas/Absent" } }
+      patternProperties:
+        "^(status|outcome)$": { $ref: "#/components/schemas/Absent" }
+        "^reason$": { $ref: "#/components/schemas/Absent" }
     OutcomeCallback:
       type: object
       description: >-
@@ -2454,7 +2460,9 @@ components:
         sequence: { $ref: "#/components/schemas/Sequence" }
         occurred_at: { $ref: "#/components/schemas/OccurredAt" }
         channel: { $ref: "#/components/schemas/Channel" }
-      patternProperties: { "^(digits|status|outcome|reason)$": { $ref: "#/components/schemas/Absent" } }
+      patternProperties:
+        "^(digits|status|outcome)$": { $ref: "#/components/schemas/Absent" }
+        "^reason$": { $ref: "#/components/schemas/Absent" }
     Absent: { type: [string, "null"], maxLength: 0 }
     CallStatus: { type: string, enum: [completed, busy, no_answer, failed, canceled] }
     CallId: { type: string, pattern: "^[!-~]{1,256}$", description: "Not a placeholder, such as undefined." }

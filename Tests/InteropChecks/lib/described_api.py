@@ -28,7 +28,7 @@ class Received:
 
 
 # By the names under `webhooks` in the description.
-RECEIVED: dict[str, list[Received]] = {"outcome": [], "alert": [], "check": []}
+RECEIVED: dict[str, list[Received]] = {"outcome": [], "alert": [], "dispute": [], "check": []}
 
 
 class Services(Handler):
@@ -43,6 +43,7 @@ class Services(Handler):
 
 def configure(cluster: Cluster, origin: str) -> None:
     webhooks = {"outcome": {"url": f"{origin}/outcome"}, "alert": {"url": f"{origin}/alert", "stream": "alerts"}}
+    webhooks["dispute"] = {"url": f"{origin}/dispute", "stream": "disputes"}
     checkers = {"bank": {"url": f"{origin}/check", "timeout_ms": 10000}}
     flows = 'pin: {kind: "code", checker: "bank", min_digits: 4, digits: 8, max_failures: 100},'
     flows += 'helped: {kind: "code", agent_url: "https://bank.example/agent"},'

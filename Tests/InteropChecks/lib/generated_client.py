@@ -124,6 +124,8 @@ def end_in_other_ways(api: Api) -> None:
     api.open("app", flow="app")
     answer = api.report("app", "OutcomeCallback", "outcome", outcome=m.OutcomeCallbackOutcome.VERIFIED, channel="app")
     assert answer.state is m.State.VERIFIED
+    late = api.report("app", "OutcomeCallback", "outcome", outcome=m.OutcomeCallbackOutcome.REJECTED, channel="web")
+    assert late.state is m.State.VERIFIED
 
     api.open("helped", flow="helped")
     assert api.report("helped", "ProgressCallback", "agent", call="CA2").agent is True
@@ -164,13 +166,15 @@ def read_streams(api: Api) -> None:
     assert (items[0].attempt, items[0].state) == ("code", m.State.VERIFIED)
     assert api.call("feed", "FeedPage", since=items[0].decided_at, limit=1).items == items[:1]
     assert api.call("feed", "FeedPage", order=m.FeedOrder.DESC).items[-1] == items[0]
-    groups = api.call("summary", "Summary", by="flow,state,cause,carrier,country,hour,day").groups
+    groups = api.call("summary", "Summary", by="flow,state,cause,carrier,country,region,hour,day").groups
     assert sum(group.count for group in groups) == len(items)
     assert [group.country for group in groups if group.cause == "not_placed"] == ["+1"]
     alerts = api.call("alerts", "AlertPage").items
     assert [alert.type_ for alert in alerts] == [m.AlertType.FRAUD_REPORTED, m.AlertType.SUBJECT_LOCKED]
+    disputes = api.call("disputes", "DisputePage", wait=10).items
+    assert [dispute.attempt for dispute in disputes] == ["app"]
 
-    for name, sent in (("outcome", items), ("alert", alerts)):
+    for name, sent in (("outcome", items), ("alert", alerts), ("dispute", disputes)):
         wait_until(f"each {name} has arrived", lambda n=name, s=sent: all(arrived(n, item) for item in s))
     assert RECEIVED["check"]
 
